@@ -18,6 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/search/binaries"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/message"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -173,8 +174,30 @@ func (p Package) BinaryIn(folder string) string {
 
 var majorVersion = regexp.MustCompile(`^v([2-9]|[1-9]\d+)$`)
 
-// Build compiles the tests into a folder. If they do not build, Problem says why. The error means that ctx has ended.
-func (p *Package) Build(ctx context.Context, o overlay.Overlay, folder string, flags []string) error {
+// Targets returns the test binaries of packages below a folder, as far as they can be cached.
+func Targets(packages []Package, folder string) (targets []binaries.Target) {
+	for _, p := range packages {
+		if in, _ := p.Target(); p.Problem == "" && p.Module != "" {
+			targets = append(targets, binaries.Target{Folder: in, Package: p.Path, Binary: p.BinaryIn(folder)})
+		}
+	}
+	return targets
+}
+
+// NoDebugInfo returns the flags with which the linker leaves out DWARF, as it does under go test without -c. There
+// are none if they would replace the -ldflags of GOFLAGS.
+func NoDebugInfo(t overlay.Toolchain) []string {
+	if gotool.Defaults(t.Flags).Value("ldflags") != "" {
+		return nil
+	}
+	return []string{"-ldflags=-w"}
+}
+
+// Build compiles the tests into a folder, unless a batch has restored their binary. If they do not build, Problem says
+// why. The error means that ctx has ended.
+func (p *Package) Build(
+	ctx context.Context, o overlay.Overlay, folder string, flags []string, batch *binaries.Batch,
+) error {
 	if p.Problem != "" {
 		return nil
 	}
@@ -183,7 +206,7 @@ func (p *Package) Build(ctx context.Context, o overlay.Overlay, folder string, f
 	command := o.BuildCommand(ctx, in, pattern, binary, flags...)
 	var messages bytes.Buffer
 	command.Stderr = &messages
-	err := command.Run()
+	err := batch.Build(binary, command.Run)
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
 func TestBinariesHaveTheNamesOfGoTestAndPathsOfTheirOwn(t *testing.T) {
@@ -19,4 +21,9 @@ func TestBinariesHaveTheNamesOfGoTestAndPathsOfTheirOwn(t *testing.T) {
 		require.False(t, seen[binary], path)
 		seen[binary] = true
 	}
+}
+
+func TestDebugInfoIsLeftOutUnlessTheUserHasLinkerFlags(t *testing.T) {
+	require.Equal(t, []string{"-ldflags=-w"}, NoDebugInfo(overlay.Toolchain{Flags: "-tags=a"}))
+	require.Empty(t, NoDebugInfo(overlay.Toolchain{Flags: "'-ldflags=-X a.b=c'"}))
 }

@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
-	"github.com/windtunnel/windtunnel/internal/base/scratch"
+	"github.com/windtunnel/windtunnel/internal/base/usercache"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
@@ -115,43 +115,27 @@ func Prepare(t Toolchain, cache string) (Overlay, error) {
 	}
 	folder := filepath.Join(cache, fmt.Sprintf("%s-%x", t.Version, digest.Sum(nil)[:8]))
 	o := Overlay{Toolchain: t, File: filepath.Join(folder, "overlay.json")}
-	if _, err := os.Stat(o.File); err == nil {
-		return o, nil
-	}
-	o.Fresh = true
-	return o, writeOverlay(folder, library, files, replace)
+	err = usercache.Ensure(folder, func(draft string) error {
+		o.Fresh = true
+		return writeOverlay(draft, folder, library, files, replace)
+	})
+	return o, err
 }
 
-// writeOverlay writes the files, adds them to replace, and writes that as the overlay file. The folder appears
-// atomically.
-func writeOverlay(folder, library string, files map[string][]byte, replace map[string]string) error {
-	if err := os.MkdirAll(filepath.Dir(folder), 0o755); err != nil {
+// writeOverlay writes the files to a draft of a folder, adds them to replace, and writes that as the overlay file.
+func writeOverlay(draft, folder, library string, files map[string][]byte, replace map[string]string) error {
+	if err := os.Mkdir(draft, 0o700); err != nil {
 		return err
 	}
-	unfinished, err := os.MkdirTemp(filepath.Dir(folder), "unfinished-")
-	if err != nil {
-		return err
-	}
-	defer scratch.Remove(unfinished)
 	for name, text := range files {
 		flat := strings.ReplaceAll(name, "/", "_")
 		replace[filepath.Join(library, name)] = filepath.Join(folder, flat)
-		if err := os.WriteFile(filepath.Join(unfinished, flat), text, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(draft, flat), text, 0o644); err != nil {
 			return err
 		}
 	}
-	if _, err := gotool.WriteOverlay(replace, unfinished); err != nil {
-		return err
-	}
-	return publish(unfinished, folder)
-}
-
-// publish gives a folder its final name, unless another process has been faster.
-func publish(unfinished, folder string) error {
-	if err := os.Rename(unfinished, folder); err != nil && !exists(folder) {
-		return err
-	}
-	return nil
+	_, err := gotool.WriteOverlay(replace, draft)
+	return err
 }
 
 // outsideModuleCache returns the toolchain, or a copy of it if Go has downloaded it: the go command accepts no overlay
@@ -160,25 +144,20 @@ func (t Toolchain) outsideModuleCache(cache string) (Toolchain, error) {
 	if !isBelow(t.Root, t.Modules) {
 		return t, nil
 	}
-	folder := filepath.Join(cache, "toolchain-"+t.Version)
 	original := t.Root
-	t.Root = folder
-	if _, err := os.Stat(folder); err == nil {
-		return t, nil
+	t.Root = filepath.Join(cache, "toolchain-"+t.Version)
+	if err := usercache.Ensure(t.Root, func(draft string) error { return linkTree(original, draft) }); err != nil {
+		return t, fmt.Errorf("copy the toolchain: %w", err)
 	}
-	if err := os.MkdirAll(cache, 0o755); err != nil {
-		return t, err
-	}
-	unfinished, err := os.MkdirTemp(cache, "unfinished-")
-	if err != nil {
-		return t, err
-	}
-	defer scratch.Remove(unfinished)
-	err = filepath.WalkDir(original, func(path string, entry fs.DirEntry, err error) error {
+	return t, nil
+}
+
+func linkTree(from, to string) error {
+	return filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		target := filepath.Join(unfinished, strings.TrimPrefix(path, original))
+		target := filepath.Join(to, strings.TrimPrefix(path, from))
 		if entry.IsDir() {
 			return os.MkdirAll(target, 0o755)
 		}
@@ -187,10 +166,6 @@ func (t Toolchain) outsideModuleCache(cache string) (Toolchain, error) {
 		}
 		return copyFile(path, target)
 	})
-	if err != nil {
-		return t, fmt.Errorf("copy the toolchain: %w", err)
-	}
-	return t, publish(unfinished, folder)
 }
 
 func copyFile(from, to string) error {

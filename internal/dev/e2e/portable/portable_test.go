@@ -51,7 +51,7 @@ func build(t *testing.T, name string) (gotest.Package, []string) {
 	packages, err := gotest.Packages(t.Context(), o, module, []string{"./" + name}, "")
 	require.NoError(t, err)
 	p := packages[0]
-	require.NoError(t, p.Build(t.Context(), o, t.TempDir(), nil))
+	require.NoError(t, p.Build(t.Context(), o, t.TempDir(), nil, nil))
 	require.Empty(t, p.Problem)
 	tests, err := run.GoTest{}.List(t.Context(), run.Test{Package: p}, ".")
 	require.NoError(t, err)

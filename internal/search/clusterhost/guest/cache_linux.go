@@ -5,16 +5,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/memo"
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
+	"github.com/windtunnel/windtunnel/internal/base/usercache"
 )
-
-// An entry of the cache that nobody has used for maxUnused is removed when another one is added.
-const maxUnused = 5 * 24 * time.Hour
 
 // digest returns a short hash of some texts.
 func digest(texts ...string) string {
@@ -28,47 +24,12 @@ func digest(texts ...string) string {
 // cached returns the path of an entry of the user's cache. If it is missing, create makes it at another path. Several
 // processes may do that at once.
 func cached(name string, create func(path string) error) (string, error) {
-	cache, err := os.UserCacheDir()
+	cache, err := usercache.Folder()
 	if err != nil {
 		return "", err
 	}
-	cache = filepath.Join(cache, "windtunnel", "servers")
-	path, now := filepath.Join(cache, name), time.Now()
-	if _, err := os.Stat(path); err == nil {
-		_ = os.Chtimes(path, now, now) // the cache may be read-only
-		return path, nil
-	}
-	if err := os.MkdirAll(cache, 0o755); err != nil {
-		return "", err
-	}
-	trimCache(cache, now)
-	draft, err := os.MkdirTemp(cache, "draft")
-	if err != nil {
-		return "", err
-	}
-	defer scratch.Remove(draft)
-	if err := create(filepath.Join(draft, name)); err != nil {
-		return "", err
-	}
-	if err := os.Rename(filepath.Join(draft, name), path); err != nil {
-		if _, missing := os.Stat(path); missing != nil { // If the entry exists, another process has created it.
-			return "", err
-		}
-	}
-	return path, nil
-}
-
-func trimCache(cache string, now time.Time) {
-	entries, _ := os.ReadDir(cache) // After an error, a later call trims the cache.
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil && now.Sub(info.ModTime()) > maxUnused {
-			// Rename the entry first, so that no other process finds it half removed.
-			old := filepath.Join(cache, "old-"+digest(entry.Name()))
-			if err := os.Rename(filepath.Join(cache, entry.Name()), old); err == nil {
-				scratch.Remove(old)
-			}
-		}
-	}
+	path := filepath.Join(cache, "servers", name)
+	return path, usercache.Ensure(path, create)
 }
 
 var snapshots memo.Map[Snapshot]

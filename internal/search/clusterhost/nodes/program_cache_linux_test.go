@@ -39,14 +39,3 @@ func TestOnlyAChangedProgramIsLinkedAgain(t *testing.T) {
 	require.True(t, os.SameFile(first, build("old")))
 	require.False(t, os.SameFile(first, build("new")), "a search that still runs keeps its binary")
 }
-
-func TestTheCacheOfProgramsIsBounded(t *testing.T) {
-	binary, cache := filepath.Join(t.TempDir(), "program"), t.TempDir()
-	require.NoError(t, os.WriteFile(binary, nil, 0o600))
-	for i := range 2 * maxCachedPrograms {
-		require.NoError(t, keepProgram(binary, cachedProgram(cache, fmt.Sprint(i), nil)))
-	}
-	kept, err := os.ReadDir(cache)
-	require.NoError(t, err)
-	require.Len(t, kept, maxCachedPrograms)
-}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/search/binaries"
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/sqlhook"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
@@ -21,7 +22,7 @@ import (
 type Programs struct {
 	Overlay overlay.Overlay
 	Folder  string   // for the binaries
-	Cache   string   // the folder that keeps binaries for later searches; empty for no cache
+	Cache   string   // see binaries.Restore
 	Flags   []string // of go build: -race, -tags and so on
 	SQLite  bool     // The programs get the hook of package sqlhook.
 	// Building is called before a program is built, and returns a function that is called with the result. It may be
@@ -125,20 +126,19 @@ func (p *Programs) build(ctx context.Context, folder, program, binary string) er
 			return err
 		}
 	}
-	cached, isCached := cachedProgram(p.Cache, in, args), p.Cache != "" && !released
-	if isCached {
-		_ = copyProgram(cached, binary) // If the copy fails, go build links the program again.
+	var batch *binaries.Batch
+	if !released {
+		batch = binaries.Restore(ctx, p.Cache, binaries.Recipe{Overlay: o, Flags: p.Flags},
+			binaries.Target{Folder: in, Package: target, Binary: binary})
 	}
 	command := o.Command(ctx, in, slices.Concat(verb, gotool.Build{Overlay: o.File}.Flags(), args)...)
 	command.Env = append(command.Env, "GOBIN="+binary+".installed")
 	var messages bytes.Buffer
 	command.Stderr = &messages
-	if err := command.Run(); err != nil {
+	if err := batch.Build(binary, command.Run); err != nil {
 		return fmt.Errorf("build %s in %s: %w\n%s", program, folder, err, strings.TrimSpace(messages.String()))
 	}
-	if isCached {
-		_ = keepProgram(binary, cached) // The cache only saves time.
-	}
+	batch.Keep(ctx)
 	if !released {
 		return nil
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
+	"github.com/windtunnel/windtunnel/internal/base/usercache"
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlite"
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlitefile"
 )
@@ -128,12 +129,12 @@ func isNewFile(name string, began time.Time) bool {
 // moveToCache takes the database that a setup command has created out of the user's folder, so that the command can run
 // again. The cache keeps the latest database of each path, in case the command has consumed its own source.
 func moveToCache(real string) error {
-	cache, noCache := os.UserCacheDir()
+	cache, noCache := usercache.Folder()
 	absolute, err := filepath.Abs(real)
 	if err := cmp.Or(noCache, err); err != nil {
 		return err
 	}
-	folder := filepath.Join(cache, "windtunnel", "setup", fmt.Sprintf("%.8x", sha256.Sum256([]byte(absolute))))
+	folder := filepath.Join(cache, "setup", fmt.Sprintf("%.8x", sha256.Sum256([]byte(absolute))))
 	if err := cmp.Or(scratch.Remove(folder), os.MkdirAll(folder, 0o700)); err != nil {
 		return err
 	}

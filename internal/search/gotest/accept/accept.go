@@ -22,8 +22,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/base/usercache"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
-	"github.com/windtunnel/windtunnel/internal/search/gotest/prepare"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/search/shards"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
@@ -48,7 +48,7 @@ const format = 1
 
 // lastPath returns the file for the last search in the module of the working directory.
 func lastPath() (string, error) {
-	cache, err := prepare.Cache()
+	cache, err := usercache.Folder()
 	module := cmp.Or(gotool.ModuleOf("."), search.WorkingFolder())
 	return filepath.Join(cache, "last", fmt.Sprintf("%016x.json", choice.HashString(0, module))), err
 }

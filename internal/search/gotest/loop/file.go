@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/base/usercache"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
@@ -68,13 +69,17 @@ func (r Record) KeptBinary() (path string, ok bool) {
 	folder, err := keptFolder()
 	// r.Binary may come from another machine. Matching it against the listing rejects a path outside the folder.
 	entries, _ := os.ReadDir(folder)
-	return filepath.Join(folder, r.Binary),
-		err == nil && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == r.Binary })
+	if err != nil || !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == r.Binary }) {
+		return "", false
+	}
+	path = filepath.Join(folder, r.Binary)
+	usercache.Hold(path)
+	return path, true
 }
 
 func keptFolder() (string, error) {
-	cache, err := os.UserCacheDir()
-	return filepath.Join(cache, "windtunnel", "loops"), err
+	cache, err := usercache.Folder()
+	return filepath.Join(cache, "loops"), err
 }
 
 // maxKept is the number of binaries in the cache.

@@ -13,7 +13,9 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/usercache"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
+	"github.com/windtunnel/windtunnel/internal/search/binaries"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
@@ -37,10 +39,10 @@ type Config struct {
 	Tree     *sourcetree.Tree
 	Parallel int    // packages at a time; 0: one per core
 	Folder   string // temporary, for the binaries
-	Cache    string // the folder for the records of passes
+	Cache    string // the usercache.Folder
 }
 
-// A Runner makes the plain runs of one search. Only Build is safe for concurrent use.
+// A Runner makes the plain runs of one search.
 type Runner struct {
 	// NoDetector says why the tests are built without the race detector. It is nil if they have it.
 	NoDetector error
@@ -65,10 +67,10 @@ func Open(ctx context.Context, c Config) (_ *Runner, err error) {
 	defaults := gotool.Defaults(r.overlay.Toolchain.Flags)
 	r.config.NoVet = c.NoVet || defaults.Value("vet") == "off"
 	if !c.NoCache && defaults.Value("count") == "" && len(c.Mode.Args) == 0 {
-		r.cache = openCache(ctx, c.Cache)
+		r.cache = openCache(ctx, filepath.Join(c.Cache, "passed"))
 	}
 	// This also compiles what the parallel builds of all packages would otherwise each compile.
-	probe := slices.Concat([]string{"build"}, r.flags(true), []string{"runtime/race", "testing"})
+	probe := slices.Concat([]string{"build"}, r.withOverlay(r.flags(true)), []string{"runtime/race", "testing"})
 	if out, err := r.overlay.Command(ctx, ".", probe...).CombinedOutput(); err != nil {
 		r.NoDetector = errors.New(gotest.LastLines(cmp.Or(string(out), err.Error()), 1))
 	}
@@ -78,12 +80,17 @@ func Open(ctx context.Context, c Config) (_ *Runner, err error) {
 }
 
 func (r *Runner) flags(race bool) []string {
-	return append(gotool.Build{Overlay: r.overlay.File, Tags: r.config.Tags, Race: race}.Flags(), "-trimpath=false")
+	return slices.Concat(gotool.Build{Tags: r.config.Tags, Race: race}.Flags(),
+		gotest.NoDebugInfo(r.overlay.Toolchain), []string{"-trimpath=false"})
+}
+
+func (r *Runner) withOverlay(flags []string) []string {
+	return append(gotool.Build{Overlay: r.overlay.File}.Flags(), flags...)
 }
 
 // compile builds and vets the tests of packages, without running them.
 func (r *Runner) compile(ctx context.Context, folder, binary string, packages ...string) error {
-	args := append([]string{"test", "-c", "-o", binary}, r.flags(r.config.Mode.Race)...)
+	args := append([]string{"test", "-c", "-o", binary}, r.withOverlay(r.flags(r.config.Mode.Race))...)
 	if r.config.NoVet {
 		args = append(args, "-vet=off")
 	}
@@ -114,13 +121,23 @@ func (r *Runner) BuildUntested(ctx context.Context, paths []string) error {
 	return r.compile(ctx, ".", os.DevNull, paths...)
 }
 
-// Build returns the run of a package, which Start makes.
-func (r *Runner) Build(ctx context.Context, p gotest.Package) *Run {
+// Build returns the runs of packages, which Start makes. each calls do(0) to do(n-1), and may do so concurrently.
+func (r *Runner) Build(ctx context.Context, packages []gotest.Package, each func(n int, do func(int))) []*Run {
+	c := r.config
+	recipe := binaries.Recipe{Overlay: r.overlay, Flags: r.flags(c.Mode.Race), Tests: true, Vetted: !c.NoVet}
+	batch := binaries.Restore(ctx, c.Cache, recipe, gotest.Targets(packages, c.Folder)...)
+	defer batch.Keep(ctx)
+	runs := make([]*Run, len(packages))
+	each(len(packages), func(i int) { runs[i] = r.build(ctx, packages[i], batch) })
+	return runs
+}
+
+func (r *Runner) build(ctx context.Context, p gotest.Package, batch *binaries.Batch) *Run {
 	c := r.config
 	p.Binary = p.BinaryIn(c.Folder)
 	run := &Run{Test: loop.Test{Package: p, Tags: c.Tags, Outside: c.Outside, Tree: c.Tree, Timeout: c.Timeout}}
 	folder, pattern := p.Target()
-	err := r.compile(ctx, folder, p.Binary, pattern)
+	err := batch.Build(p.Binary, func() error { return r.compile(ctx, folder, p.Binary, pattern) })
 	_, missing := os.Stat(p.Binary)
 	switch {
 	case err == nil, strings.Contains(err.Error(), "package "+p.Path+": build constraints exclude all Go files"):
@@ -191,6 +208,7 @@ func (r *Runner) execute(ctx context.Context, run *Run) {
 	test, entry := run.Test, r.cache.entryOf(run.Test, r.config.Mode)
 	run.IsCached = entry.hasPassed()
 	if run.IsCached {
+		usercache.Touch(entry.path)
 		return
 	}
 	test.Log = filepath.Join(filepath.Dir(test.Package.Binary), "testlog.txt")

@@ -17,15 +17,10 @@ import (
 	"runtime"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/usercache"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
-
-// Cache returns the folder for what the calls of the command share.
-func Cache() (string, error) {
-	cache, err := os.UserCacheDir()
-	return filepath.Join(cache, "windtunnel"), err
-}
 
 // Overlay returns the overlay of the toolchain that the go command uses in a folder.
 func Overlay(ctx context.Context, folder string) (o overlay.Overlay, _ error) {
@@ -36,7 +31,7 @@ func Overlay(ctx context.Context, folder string) (o overlay.Overlay, _ error) {
 	if toolchain.OS != runtime.GOOS {
 		return o, fmt.Errorf("GOOS is %s, must be %s: the tests run on this machine", toolchain.OS, runtime.GOOS)
 	}
-	cache, err := Cache()
+	cache, err := usercache.Folder()
 	if err != nil {
 		return o, err
 	}

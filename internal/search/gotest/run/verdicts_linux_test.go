@@ -30,7 +30,7 @@ func buildModule(t *testing.T, name string, flags ...string) gotest.Package {
 	require.NoError(t, err)
 	packages, err := gotest.Packages(t.Context(), o, filepath.Join("testdata", name), []string{"."}, "")
 	require.NoError(t, err)
-	require.NoError(t, packages[0].Build(t.Context(), o, t.TempDir(), flags))
+	require.NoError(t, packages[0].Build(t.Context(), o, t.TempDir(), flags, nil))
 	require.Empty(t, packages[0].Problem)
 	return packages[0]
 }

@@ -16,11 +16,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/base/usercache"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/internal/search/assertions"
+	"github.com/windtunnel/windtunnel/internal/search/binaries"
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/cover"
@@ -66,7 +68,7 @@ func (b *Build) PrepareOverlay(folder string) (modules []string, err error) {
 	if b.Folder, err = group.TempFolder("build"); err != nil {
 		return nil, err
 	}
-	if b.cache, err = prepare.Cache(); err != nil {
+	if b.cache, err = usercache.Folder(); err != nil {
 		return nil, err
 	}
 	defer b.SayBuilding()()
@@ -123,7 +125,7 @@ func (b *Build) Instrument() (err error) {
 		}
 	}
 	b.Programs = &nodes.Programs{Overlay: b.Overlay, Folder: b.Folder, Flags: b.env.flags(), Building: b.sayProgram}
-	b.Programs.Cache = filepath.Join(b.cache, "nodes")
+	b.Programs.Cache = b.cache
 	return err
 }
 
@@ -169,13 +171,20 @@ func (b *Build) compile(packages []gotest.Package, folder string, flags []string
 		return err
 	}
 	defer b.SayBuilding()()
+	var batch *binaries.Batch
+	if !b.env.Debug {
+		flags = slices.Concat(flags, gotest.NoDebugInfo(o.Toolchain))
+		recipe := binaries.Recipe{Overlay: o, Flags: flags, Tests: true}
+		batch = binaries.Restore(b.env.ctx, b.cache, recipe, gotest.Targets(packages, folder)...)
+		defer batch.Keep(b.env.ctx)
+	}
 	failed := make([]error, len(packages))
 	build := func(i int) {
 		own := flags
 		if b.env.Debug {
 			own = slices.Concat(flags, packages[i].DebugFlags())
 		}
-		failed[i] = packages[i].Build(b.env.ctx, o, folder, own)
+		failed[i] = packages[i].Build(b.env.ctx, o, folder, own, batch)
 	}
 	build(0) // Build one package first, so that the other builds find the standard library compiled.
 	if failed[0] == nil {

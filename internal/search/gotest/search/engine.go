@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/base/screen"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/base/usercache"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/internal/search/assertions"
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
@@ -187,12 +188,13 @@ func newEngine(ctx context.Context, config Config, b Build) *Engine {
 	return e
 }
 
-// Close ends the run servers, and removes the binaries that the engine has built.
+// Close ends the run servers, removes the binaries that the engine has built, and trims the user's cache.
 func (e *Engine) Close() {
 	e.plain.close()
 	e.build.pool.Close()
 	e.build.tree.Close()
 	_ = scratch.Remove(e.build.Folder)
+	usercache.Trim()
 }
 
 // Search is Find, and then prints the failures or the verdict. It also returns an error if there is neither.

@@ -72,7 +72,7 @@ func (s *plainStep) open() {
 		s.runner, err = plainrun.Open(s.env.ctx, plainrun.Config{
 			Options: *c.Plain, Mode: loop.Mode{Run: c.Pattern, Skip: c.Without, Short: c.Short, Args: c.Args},
 			Tags: c.Tags, Outside: c.Outside, Tree: s.build.tree, Parallel: c.Parallel,
-			Folder: filepath.Join(s.build.Folder, "plain"), Cache: filepath.Join(s.build.cache, "passed"),
+			Folder: filepath.Join(s.build.Folder, "plain"), Cache: s.build.cache,
 		})
 	}
 	switch {
@@ -116,9 +116,8 @@ func (s *plainStep) start() {
 	packages := slices.DeleteFunc(partOf(s.env.Shard, s.build.Packages), func(p gotest.Package) bool {
 		return p.Problem != ""
 	})
-	runs := make([]*plainrun.Run, len(packages))
 	stop := s.env.sayProgress(func() string { return "compiling for " + s.runner.Name() + firstBuild })
-	inParallel(s.env.Parallel, len(packages), func(i int) { runs[i] = s.runner.Build(s.env.ctx, packages[i]) })
+	runs := s.runner.Build(s.env.ctx, packages, func(n int, do func(int)) { inParallel(s.env.Parallel, n, do) })
 	stop()
 	s.runner.Start(s.env.ctx, runs)
 	if s.build.tree.InPlace { // A run in place would make all others wait.
