@@ -26,7 +26,7 @@ generate: ## bring generated files up to date
 	go generate ./...
 pictures: ## the pictures of the manual; needs Chromium
 	go run ./internal/dev/pictures
-bench: ## the comparisons with other tools in docs/reference/performance.md
+bench: ## the comparisons with other tools in benchmarks/performance.md
 	go -C benchmarks run .
 bugs: ## search for known bugs: SET is hard, fixes, libraries, stores or servers; ONLY=bbolt,pebble selects some
 	go -C benchmarks run ./bugs -only '$(ONLY)' $(SET)

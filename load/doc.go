@@ -9,7 +9,7 @@
 //	func checkout(ctx context.Context, user *load.User) error { ... }
 //
 // The program is a worker. It joins a cluster, and runs the workflows of jobs that have "function: checkout".
-// docs/load/workloads-in-go.md is the manual.
+// docs/load/jobs.md is the manual.
 //
 // An iteration has failed if one of its requests or steps has, or if it returns an error, which is counted under its
 // text. One that ends with a timeout is unknown. A panic fails its iteration only.

@@ -33,4 +33,19 @@
 //
 // Not promised: that a scenario without faults covers any fault, or that what holds in one run over TCP always
 // holds there.
+//
+// # Generated scenarios
+//
+// One generator draws a run of a job file as a plan: the cluster, the job, the faults and what the user does. The
+// scenarios in run_presets.go make some of its situations likely. The figure of each threshold is computed from the
+// target's log, and must lie within the range in the result. HTTP settings, Go functions and --find-rate are checked by
+// the plans of internal/dev/e2e/deployed instead.
+//
+// Independent draws would make each combination rare. So a run has at most three classes of faults, and aims its later
+// faults into the first outage or the recovery. A fault says only what it interrupts, and run_expected.go derives what
+// must hold from that.
+//
+// generated-sites injects faults at call sites, and generated-calls at each blocking call of a role. generated-messages
+// loses or delays the first message of a kind, so a rare message is hit as often as a heartbeat. Some of its runs begin
+// with a sequence of faults from openings.go. Add one if the search needs more than a few minutes for a known bug.
 package scenarios

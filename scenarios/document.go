@@ -53,7 +53,7 @@ from package scenarios; do not edit it.
     go run ./cmd/windtunnel sim stale-level --seeds 200                    # the same, by the command
     go run ./cmd/windtunnel sim --for 10m --out out                        # all; failures go to out
 
-[The nine faults](docs/simulation/nine-faults.md) are a good start: the demo reintroduces each, and shows its failure.
+[The nine faults](#the-nine-faults) are a good start: the demo reintroduces each, and shows its failure.
 
 ## Replay
 
@@ -76,7 +76,7 @@ const checksOfRuns = `
 
 Every scenario runs in simulation under many schedules, and every run has three kinds of checks.
 
-1. **Each role has [rules](docs/simulation/rules.md)**, in the files "*rules.go" of core. Whatever it owes has a task or
+1. **Each role has [rules](core/rules.go)**, in the files "*rules.go" of core. Whatever it owes has a task or
    a timer until its peer has responded, and it believes nothing about a peer that its messages do not show. These find
    a mistake in the step that makes it, even if a retry would hide it.
 2. **Invariants** compare the facts that different nodes note. For example, each request is counted once.
@@ -90,11 +90,12 @@ A run is of one of three kinds, by the faults that it draws.
 | mild | [outages that cost nothing](docs/operating/outages.md) | the same result as without them |
 | harsh | any | all invariants but "same result" |
 
-A [run of a job file](docs/internals/simulator.md#the-scenarios) is mild until an outage exceeds a limit. So are
+A [run of a job file](scenarios/doc.go) is mild until an outage exceeds a limit. So are
 servers-drain, client-drains, and the scripts in testdata/scripts that do not say "harsh".
 
-The network is [realistic](docs/simulation/network.md), with the timeouts of production. One run in 32, the scripts and
-the failure files of released versions have the plain network, so a shrunk failure says whether it needs the other.
+The network is [realistic](docs/simulation/protocols.md#a-realistic-network), with the timeouts of production. One run
+in 32, the scripts and the failure files of released versions have the plain network, so a shrunk failure
+says whether it needs the other.
 
 Every simulated run ends in the same way. The faults stop, and servers that are down start again. Within two minutes
 the cluster must **settle**: its nodes hear from each other, each job has ended, its clients know that, and no load

@@ -27,14 +27,15 @@ func TestScenariosDocumentIsFresh(t *testing.T) {
 			}
 		}
 		return names
-	})
+	}) + nineFaults()
 	if need.Write() {
 		require.NoError(t, os.WriteFile(document, []byte(want), 0o644))
 		return
 	}
 	const checks = 1200 // words that explain the checks
 	const example = 260 // words of the first scenario and its failure
-	assert.LessOrEqual(t, len(strings.Fields(want)), example+checks+listed+33*len(scenarios.All()),
+	const nine = 320    // words of the nine faults
+	assert.LessOrEqual(t, len(strings.Fields(want)), example+checks+nine+listed+33*len(scenarios.All()),
 		"words; a scenario may take 33, and one for each mutant")
 	have, err := os.ReadFile(document)
 	require.NoError(t, err)

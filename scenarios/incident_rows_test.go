@@ -256,7 +256,7 @@ func documentedOutages() []outage {
 }
 
 func TestEachRowOfWhenSomethingFailsHasAnOutage(t *testing.T) {
-	page, err := os.ReadFile("../docs/operating/cluster.md")
+	page, err := os.ReadFile("../docs/operating/outages.md")
 	require.NoError(t, err)
 	_, section, found := strings.Cut(string(page), "\n## When something fails\n")
 	require.True(t, found)

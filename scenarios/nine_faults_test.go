@@ -2,7 +2,6 @@ package scenarios_test
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,23 +14,12 @@ import (
 )
 
 // The project began with nine faults, which were found by tracing another control plane by hand. demo.Faults maps each
-// to its scenario, its mutants and the invariants that they break. This file checks that map, fault by fault:
-//
-//	F1, F2  the push loop could not list jobs with pending statistics, nor take a job's closed windows
-//	F3      the manager could not record progress
-//	F4      the backpressure level was read before a sleep and used after it
-//	F5      a reader saw a half-merged CRDT
-//	F6      late statistics were dropped silently
-//	F7      a slow callback blocked other jobs
-//	F8      duplicate results overwrote each other unnoticed
-//	F9      a result arrived in the middle of an aggregation
+// to its scenario, its mutants and the invariants that they break. This file checks that map, fault by fault.
 //
 // That the real code passes each scenario is checked by TestScenarios. That each mutant fails needs a build: the first
 // one of each fault is run by `windtunnel demo all`, and all of them by `go run ./sim/mutate/mutants`.
 func TestNineFaults(t *testing.T) {
 	mutants, err := mutate.Load("../testdata/mutants")
-	require.NoError(t, err)
-	page, err := os.ReadFile("../docs/simulation/nine-faults.md")
 	require.NoError(t, err)
 	all, faults := scenarios.All(), demo.Faults()
 	require.Len(t, faults, 9)
@@ -57,19 +45,38 @@ func TestNineFaults(t *testing.T) {
 				require.NoError(t, err)
 			}
 			require.ElementsMatch(t, fault.Mutants, onDisk, "the table and testdata/mutants differ")
-			require.Contains(t, string(page), manualRow(fault), "docs/simulation/nine-faults.md lacks this row")
 		})
 	}
 }
 
-// manualRow returns the row of a fault in the table of the manual.
-func manualRow(fault demo.Fault) string {
-	var invariants, links []string
-	for _, m := range fault.Mutants {
-		invariants = append(invariants, m.Invariant)
-		links = append(links,
-			fmt.Sprintf("[%s](../../testdata/mutants/%s.txtar)", strings.TrimPrefix(m.ID, fault.Name+"-"), m.ID))
+// nineFaults returns the last section of SCENARIOS.md.
+func nineFaults() string {
+	text := `
+## The nine faults
+
+windtunnel began with nine faults that were found by tracing another load tester's control plane by hand. Each has a
+scenario that provokes it, an invariant that detects it, and mutants that reintroduce it. F1 to F3 were calls of missing
+methods, which Go does not compile, so their mutants are other bugs in the same paths.
+
+    go run ./cmd/demo F5    # or all; F5-lock shows F5 as a data race
+
+The demo applies a mutant as a build overlay, so your files stay as they are. It finds the failure, shrinks it and
+replays it, and then shows that the real code passes. It writes the failure file and this report to out/demo:
+
+![The HTML report of F4](docs/pictures/race.png)
+
+| | the original fault | scenario | invariant | mutants |
+|---|---|---|---|---|
+`
+	for _, fault := range demo.Faults() {
+		var invariants, links []string
+		for _, m := range fault.Mutants {
+			invariants = append(invariants, m.Invariant)
+			links = append(links,
+				fmt.Sprintf("[%s](testdata/mutants/%s.txtar)", strings.TrimPrefix(m.ID, fault.Name+"-"), m.ID))
+		}
+		text += fmt.Sprintf("| %s | %s | `%s` | %s | %s |\n", fault.Name, fault.Title, fault.Scenario,
+			strings.Join(slices.Compact(invariants), "; "), strings.Join(links, ", "))
 	}
-	return fmt.Sprintf("| %s | %s | `%s` | %s | %s |\n", fault.Name, fault.Title, fault.Scenario,
-		strings.Join(slices.Compact(invariants), "; "), strings.Join(links, ", "))
+	return text
 }

@@ -38,5 +38,11 @@
 // sim does not promise the same trace from another build of the program. On another architecture, the
 // trace is the same unless the program's own floating-point results differ there.
 //
+// # For those who change it
+//
+// Under -race, the goroutines of a World are hidden from the detector except while they run a task's own code. Locks,
+// signals, contexts and Go announce their order by a detector.Edge. A report whose access lies within a call of package
+// sim or check is discarded, so a new method needs nothing to be correct.
+//
 //simvet:outside it is the World
 package sim

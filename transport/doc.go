@@ -35,5 +35,18 @@
 //
 // Not provided: guaranteed delivery, "udp", or a way to end a task that computes forever without calling its Env.
 //
+// # On the wire
+//
+// frame.go and hello.go have the format. A message costs its length and 64 bytes of its class's window. When a node has
+// dialled again, the connection with the greater dial number replaces the other one. When both sides have dialled, each
+// numbers its turns on the connections, and what an earlier turn still brings is dropped.
+//
+// A probe of a silent peer is a new connection that ends without a hello. Only a running peer closes its side of that.
+// So a paused peer keeps its connection, and an outage does not last until TCP retransmits.
+//
+// With TLS, the name of the protocol (ALPN) is "windtunnel". Under "windtunnel-join/1", a node without a certificate
+// asks for one. The reject reasons "too many connections" and "connections to this node need a certificate" are part of
+// the protocol.
+//
 //simvet:outside it is the real environment
 package transport

@@ -222,3 +222,10 @@ func FuzzHello(f *testing.F) {
 		require.LessOrEqual(t, h.limit, uint32(limitCeiling))
 	})
 }
+
+// Released nodes use these numbers.
+func TestTheNumbersOnTheWireStay(t *testing.T) {
+	require.Equal(t, []kind{1, 2, 3, 4, 5, 6, 7, 8, 9},
+		[]kind{kindHello, kindReject, kindPing, kindPong, kindWindow, kindWhole, kindBegin, kindPart, kindTurn})
+	require.EqualValues(t, 64, messageCost)
+}

@@ -21,10 +21,11 @@ import (
 // The page's job runs with the page's command, here for a shorter time.
 func TestTheExampleInGoRunsAsItsPageSays(t *testing.T) {
 	need.Long(t)
-	text, err := os.ReadFile("../../docs/load/workloads-in-go.md")
+	text, err := os.ReadFile("../../docs/load/jobs.md")
 	require.NoError(t, err)
-	job := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(text))[1]
-	arguments := regexp.MustCompile(`windtunnel run job.yaml --program (\S+)\n`).FindStringSubmatch(string(text))
+	_, section, _ := strings.Cut(string(text), "\n## Workloads in Go\n")
+	job := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(section)[1]
+	arguments := regexp.MustCompile(`windtunnel run job.yaml --program (\S+)\n`).FindStringSubmatch(section)
 	require.NotNil(t, arguments)
 
 	var pages, logins atomic.Int64

@@ -6,7 +6,7 @@
 //	run, init, report, follow, compare, ...     run load tests and read their results
 //	up, gate, manager, worker, token, ledger    run the load tester's cluster
 //
-// docs/reference/commands.md describes the flags, and exit-codes.md beside it the codes of internal/base/exitcode.
+// Its --help describes the flags, and docs/reference/exit-codes.md the codes of internal/base/exitcode.
 //
 // This package is the command table. The commands are in internal/searchcmd, internal/loadcmd and internal/nodecmd, and
 // their input and output in internal/console. The tests here run the whole command, most of them as a process.

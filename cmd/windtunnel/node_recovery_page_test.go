@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// recoveries has the test of each row of docs/operating/recovery.md, by its first cell.
+// recoveries has the test of each row of "Recovering a cluster" in docs/operating/outages.md, by its first cell.
 var recoveries = map[string]func(*trial){
 	"the disk of the gate is full":            recoverFromAFullDisk,
 	"the ledger file is damaged":              recoverFromADamagedFile,
@@ -69,9 +69,11 @@ var (
 
 // readRecoveryPage returns the rows by their first cell. Their commands include the commands of the section that helps.
 func readRecoveryPage(t *testing.T) map[string]recoveryRow {
-	text, err := os.ReadFile("../../docs/operating/recovery.md")
+	text, err := os.ReadFile("../../docs/operating/outages.md")
 	require.NoError(t, err)
-	sections := regexp.MustCompile(`(?m)^##+ `).Split(string(text), -1)
+	_, recovery, found := strings.Cut(string(text), "\n## Recovering a cluster\n")
+	require.True(t, found)
+	sections := regexp.MustCompile(`(?m)^##+ `).Split(recovery, -1)
 	blocks := map[string][]string{} // by anchor
 	for _, section := range sections[1:] {
 		heading, _, _ := strings.Cut(section, "\n")

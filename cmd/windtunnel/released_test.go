@@ -165,7 +165,7 @@ func TestAFailureOfReleasedWorkloadsReplaysIdentically(t *testing.T) {
 	require.Contains(t, out, "replayed: ")
 	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
 		require.Contains(t, out, "replayed: identical", "has sim/cluster, or sim/check under it, gained a lock, "+
-			"or a message of package control a field? Each adds scheduling points: see docs/internals/overlay.md")
+			"or a message of package control a field? Each adds scheduling points: see the comment of package overlay")
 	}
 }
 

@@ -152,7 +152,7 @@ func recordIncident(t *testing.T, run *process, name string) {
 	require.NoError(t, os.WriteFile(path, text, 0o644))
 }
 
-// Some rows of "When something fails" in docs/operating/cluster.md, on real processes. Package scenarios has all rows.
+// Some rows of "When something fails" in docs/operating/outages.md, on real processes. Package scenarios has all rows.
 func TestARealOutageIsReproduced(t *testing.T) {
 	need.RealTime(t)
 	t.Parallel()

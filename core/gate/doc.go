@@ -20,4 +20,7 @@
 // a push number. With Config.Ledger it stores them there, and a gate that is started again continues its jobs; package
 // ledger describes the records. Without one it stores them in memory, and a job ends with its gate. Managers and
 // clients know a gate by the boot id that every response carries: a gate with the same ledger has the same one.
+//
+// The gate writes whole states, so a restart needs no replay. A finished job is kept until its clients have all pushes,
+// for at most half a push timeout beyond its retention. Otherwise a slow link would lose the result.
 package gate

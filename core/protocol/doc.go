@@ -40,4 +40,24 @@
 // Every message about a job that a gate sends carries the gate's fencing token for it; lower tokens are
 // refused. A request may arrive twice (it is sent again after a broken connection), so each handler is
 // idempotent by the names in it. The counts of a stream are sent only in entries: a result holds none.
+//
+// # Upgrades
+//
+// A node skips the fields that it does not know, so a field's number keeps its meaning, and a new field gets a new
+// number. A node of the last release would thus ignore what is new in a job, and send another load. Nodes therefore
+// report the edition of jobs that they understand, and a job that needs a later edition is refused.
+//
+// A registration may arrive after its sender has crashed. So a worker or a manager replaces another process of its name
+// only after it has responded to a call of node.ping. No node has that method, and a refusal counts.
+//
+// # Terms
+//
+//	share, shard   a datacenter's part of a workflow; one worker's part of that
+//	attempt        one run of a shard by one worker
+//	stream, entry  an attempt's statistics; their numbered part for one window
+//	mark           the gate's acknowledgement of a stream's entries
+//	statement      the final count that a datacenter or a worker reports for a workflow
+//	push, gap      a numbered message to a client; pushes that were dropped before it had them
+//	level          the backpressure: NONE, THROTTLE, BATCH or REJECT
+//	boot id        distinguishes two processes of one name
 package protocol

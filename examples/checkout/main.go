@@ -1,5 +1,5 @@
 // Checkout is a load test in Go: a worker that runs a workload of its own.
-// docs/load/workloads-in-go.md shows how to start it.
+// docs/load/jobs.md shows how to start it.
 //
 // A user of the shop opens the start page, and then a product. Each of the two is a step, which is counted by its name.
 // Any library can take the place of the HTTP client: a step is a function.

@@ -27,5 +27,22 @@
 // A shrunk failure has the key of the original, but its run need not be a part of the original run. None of its
 // choices can be removed alone, but a smaller failure may still exist.
 //
+// # Shrinking
+//
+// Shrinking resets large groups of choices to their defaults first, then single choices. Last it tries simpler causes,
+// such as one long delay in place of many short ones. If a fault has to meet a certain state, each removed delay shifts
+// that state away from it. Shrinking then also tries new runs without delays, and continues with one that fails in the
+// same way.
+//
+// # The failure file
+//
+// A failure file is JSON, and has the same format for every command. Its "scenario" says what runs it, and its
+// "choices" are the decisions that differ from the default. The key of a choice holds no position in the run, so it
+// survives unrelated edits: "pick g1#0/ledger 17" is the 18th decision about the order of task ledger of node g1.
+//
+// Its "config" has the settings that the test has drawn, and the keys of package settings in internal/simlib/findings.
+// These include the model and the features of the simulated machine. A replay uses those of its file, so an upgrade
+// does not change the run.
+//
 //simvet:outside it runs Worlds, many at a time
 package explore

@@ -8,6 +8,9 @@
 // Go has no interface for most of this. tsan.go has all that the package knows about the inside of the detector and of
 // package sync. It is built only for the systems and releases of Go on which it is tested; elsewhere Begin fails.
 //
+// To add a release of Go, raise the build constraints in this package, and run ".ci/run race" and "make arm64
+// PARTS=detector".
+//
 //simvet:outside it is part of the simulator
 package detector
 

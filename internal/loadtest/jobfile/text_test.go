@@ -55,7 +55,7 @@ var withoutExample = strings.Fields(`datacenters deadline extensions extension r
 func TestJobsOfThePagesAreValidAndShowEveryKey(t *testing.T) {
 	t.Setenv("SHOP_TOKEN", "secret")
 	folder, all := t.TempDir(), ""
-	for _, name := range []string{page, "../../../docs/load/writing-jobs.md"} {
+	for _, name := range []string{page, "../../../docs/load/jobs.md"} {
 		text, err := os.ReadFile(name)
 		require.NoError(t, err)
 		for _, block := range regexp.MustCompile("(?s)```(yaml|csv) ?(.*?)\n(.*?)```").FindAllSubmatch(text, -1) {
@@ -71,7 +71,7 @@ func TestJobsOfThePagesAreValidAndShowEveryKey(t *testing.T) {
 	for _, k := range slices.Concat(describe(jobKeys), describe(workflowKeys), describe(stepKeys)) {
 		last := k.name[strings.LastIndexByte(k.name, '.')+1:]
 		if !slices.Contains(withoutExample, k.name) && !regexp.MustCompile(`\b`+last+`:`).MatchString(all) {
-			t.Errorf("no job of docs/load/writing-jobs.md has the key %s", k.name)
+			t.Errorf("no job of docs/load/jobs.md has the key %s", k.name)
 		}
 	}
 }

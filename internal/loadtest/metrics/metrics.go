@@ -149,7 +149,7 @@ func workerMetrics(w *worker.Worker) func(emit func(prometheus.Metric)) {
 
 func counters(of string, all []role.Counter, emit func(prometheus.Metric)) {
 	for _, c := range all {
-		m := Metric{Name: "windtunnel_" + of + "_" + c.Name + "_total", Help: "See docs/operating/metrics.md."}
+		m := Metric{Name: "windtunnel_" + of + "_" + c.Name + "_total", Help: "See docs/reference/results.md."}
 		emit(m.counter(c.Count.Load()))
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // The page lists every metric with its meaning.
 func TestMetricsPageIsFresh(t *testing.T) {
-	const page, begin, end = "../../../docs/operating/metrics.md", "<!-- metrics: generated -->\n", "<!-- end -->"
+	const page, begin, end = "../../../docs/reference/results.md", "<!-- metrics: generated -->\n", "<!-- end -->"
 	text, err := os.ReadFile(page)
 	require.NoError(t, err)
 	before, rest, found := strings.Cut(string(text), begin)

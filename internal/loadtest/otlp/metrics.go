@@ -24,7 +24,7 @@ type Job struct {
 	Tags func(workflow, step string) map[string]string
 }
 
-// Metric describes a metric. docs/operating/metrics.md has the same list.
+// Metric describes a metric. docs/reference/results.md has the same list.
 type Metric struct {
 	Name, Unit string
 	Attributes []string // besides job, name, workflow and datacenter

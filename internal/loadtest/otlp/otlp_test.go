@@ -310,7 +310,7 @@ func TestBucketsContainTheirTimes(t *testing.T) {
 }
 
 func TestPageListsTheMetrics(t *testing.T) {
-	const path, begin, end = "../../../docs/operating/metrics.md", "<!-- otlp: generated -->\n", "<!-- end -->"
+	const path, begin, end = "../../../docs/reference/results.md", "<!-- otlp: generated -->\n", "<!-- end -->"
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	before, rest, found := strings.Cut(string(text), begin)

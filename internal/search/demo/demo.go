@@ -54,7 +54,7 @@ func (c Clone) Show(ctx context.Context, screen *Screen, faults []Fault) error {
 		}
 	}
 	if len(faults) == 1 {
-		screen.note("More: demo F1 to F9, or all. See docs/simulation/nine-faults.md.")
+		screen.note("More: demo F1 to F9, or all. SCENARIOS.md describes them.")
 	}
 	return nil
 }

@@ -18,8 +18,8 @@ type Fault struct {
 // Mutant is a file of testdata/mutants, and the invariant that it breaks.
 type Mutant struct{ ID, Invariant string }
 
-// Faults returns the nine faults in order. scenarios/nine_faults_test.go checks the table against the scenarios, the
-// mutants and the manual.
+// Faults returns the nine faults in order. scenarios/nine_faults_test.go checks the table against the scenarios and
+// mutants, and SCENARIOS.md shows it.
 func Faults() []Fault {
 	const noPush = "no push under REJECT"
 	return []Fault{{

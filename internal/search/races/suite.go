@@ -1,10 +1,3 @@
-// Package races is `windtunnel races`: a search.Suite whose tests are groups of requests to a web service. Package
-// journey plans the groups, the program in the folder driver sends them, and package workspace reads their files.
-//
-// A group is a few steps of a journey that are sent at once. It passes if some serial order has the same data. It
-// runs in each distinct order of its statements (packages orders, sequencer and footprint), and under random delays.
-//
-//simvet:outside it builds and runs programs
 package races
 
 import (

@@ -15,5 +15,19 @@
 //	confidence.go  how many runs that takes
 //	result.go      the result of a verification, and its text
 //
+// The number of runs assumes that they are independent, but the planner derives runs from each other. The new runs are
+// therefore divided into separate searches, each as long as the search that has measured the rate.
+//
+// A run that fails after a long delay is set aside only if all of these hold:
+//
+//   - A wait with a test file on its stack has ended during a delay, after more delay than the recorded failure had.
+//   - No wait of the module that has ended until then is new or changed.
+//   - A control run passes, which has the same delays, but lets no timer fire during them.
+//
+// The search before the fix has counted such runs as failures, so their share is taken off the measured rate.
+//
+// Waits and checks are compared by their syntax only. The hash of a check covers its statement, the conditions and
+// early returns that can bypass it, and the last assignment of each variable that these use.
+//
 //simvet:outside it builds and runs programs
 package recheck

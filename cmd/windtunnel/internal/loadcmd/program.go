@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
-// program is a user's worker in Go (docs/load/workloads-in-go.md) that run starts itself, once for each datacenter.
+// program is a user's worker in Go (docs/load/jobs.md) that run starts itself, once for each datacenter.
 type program struct {
 	path      string
 	temporary string // folder of a program that was built

@@ -232,7 +232,7 @@ func (r *RunCommand) check(job *jobfile.Job) error {
 		if name, is := strings.CutPrefix(w.Engine, load.FunctionPrefix); is && r.Gate == "" && r.Program == "" {
 			return fmt.Errorf("workflow %s runs the Go function %q, which only workers of yours have: name their "+
 				"package with --program ./PATH, or start them and name the gate with --gate "+
-				"(docs/load/workloads-in-go.md)", w.Name, name)
+				"(docs/load/jobs.md)", w.Name, name)
 		}
 	}
 	if err := checkSockets(job.Spec.Workflows); err != nil && r.Gate == "" {

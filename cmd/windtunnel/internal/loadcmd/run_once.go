@@ -30,7 +30,7 @@ func (r *RunCommand) checkOnce(job *jobfile.Job) error {
 	for _, w := range job.Spec.Workflows {
 		if name, is := strings.CutPrefix(w.Engine, load.FunctionPrefix); is {
 			return fmt.Errorf("--once: workflow %s runs the Go function %q: call it with load.Try in a test "+
-				"(docs/load/workloads-in-go.md)", w.Name, name)
+				"(docs/load/jobs.md)", w.Name, name)
 		}
 	}
 	for _, f := range []struct {

@@ -33,7 +33,7 @@ func (LedgerCommand) Help() string {
     windtunnel ledger drop-unfinished DIR
                                         after a restore: remove the jobs that had not ended, and list them
 
-drop-unfinished also takes the --ledger of several gates instead of DIR. See docs/operating/recovery.md.
+drop-unfinished also takes the --ledger of several gates instead of DIR. See docs/operating/outages.md.
 
 Exit codes: 0 everything can be read, 2 there is no such file, 3 it is in use, or something cannot be read or written.`
 }
@@ -71,7 +71,7 @@ func checkLedger(action, place string) error {
 	if isEtcd(place) {
 		if action != "drop-unfinished" {
 			return fmt.Errorf("ledger %s is for the --data of a gate: for etcd, use etcdctl "+
-				"(docs/operating/recovery.md)", action)
+				"(docs/operating/outages.md)", action)
 		}
 		_, err := etcd.Parse(place)
 		return err

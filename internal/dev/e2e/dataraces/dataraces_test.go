@@ -179,7 +179,7 @@ func TestAWorldFindsTheRacesOfTransportAndNoOthers(t *testing.T) {
 	}
 }
 
-// If a World finds one of these races, remove its limit from docs/simulation/data-races.md.
+// If a World finds one of these races, remove its limit from docs/testing/limits.md.
 func TestAWorldMissesTheRacesThatItsPageNames(t *testing.T) {
 	for name, p := range limitPrograms() {
 		t.Run(name, func(t *testing.T) {

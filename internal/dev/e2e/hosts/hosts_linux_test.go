@@ -99,19 +99,19 @@ func TestEachRowOfTheManualHasTrials(t *testing.T) {
 		require.NotEmpty(t, r.trials, r.fails)
 		failures = append(failures, fmt.Sprintf("| %s | %s |", r.fails, r.happens))
 	}
-	require.Equal(t, readTable(t, "cluster.md", "| what fails | what happens |"), failures)
+	require.Equal(t, readTable(t, "| what fails | what happens |"), failures)
 	for _, o := range outages {
 		links = append(links, fmt.Sprintf("| %s | %v s |", o.link, o.lasts.Seconds()))
 	}
-	require.Equal(t, readTable(t, "outages.md", "| link | outage |"), links)
+	require.Equal(t, readTable(t, "| link | outage |"), links)
 }
 
-// readTable returns the rows under a header in a page of the manual.
-func readTable(t *testing.T, page, header string) []string {
-	text, err := os.ReadFile("../../../../docs/operating/" + page)
+// readTable returns the rows under a header in the page on outages.
+func readTable(t *testing.T, header string) []string {
+	text, err := os.ReadFile("../../../../docs/operating/outages.md")
 	require.NoError(t, err)
 	_, rest, found := strings.Cut(string(text), header+"\n")
-	require.True(t, found, "%s has no table %s", page, header)
+	require.True(t, found, "the page has no table %s", header)
 	table, _, _ := strings.Cut(rest, "\n\n")
 	return strings.Split(strings.TrimSpace(table), "\n")[1:]
 }

@@ -32,8 +32,9 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	printed, err := install.CombinedOutput()
 	require.NoError(t, err, "%s", printed)
 	guides := []string{
-		"docs/simulation/tutorial.md", "docs/simulation/files.md", "docs/simulation/http.md", "docs/testing/types.md",
-		"docs/testing/regression-test.md", "docs/simulation/data-races.md",
+		"docs/simulation/tutorial.md", "docs/simulation/protocols.md", "docs/simulation/verify.md",
+		"docs/testing/types.md",
+		"internal/dev/e2e/manual/testdata/data-race.md", "internal/dev/e2e/manual/testdata/graceful-stop.md",
 	}
 	for _, guide := range guides {
 		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, t.TempDir(), environment) })

@@ -34,19 +34,14 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 	s := openShop(t)
 	text, err := os.ReadFile("docs/load/recipes.md")
 	require.NoError(t, err)
-	several, err := os.ReadFile("docs/load/several-machines.md")
+	cluster, err := os.ReadFile("docs/operating/cluster.md")
 	require.NoError(t, err)
-	clusters, goWorker, _ := strings.Cut(string(several), "## Workloads in Go")
 	played := 0
-	for _, b := range blocks(string(text) + clusters) {
+	for _, b := range blocks(string(text) + string(cluster)) {
 		kind, name, _ := strings.Cut(b.info, " ")
 		switch {
-		case kind == "": // It needs the id of a job.
 		case kind != "sh":
 			s.write(t, name, b.text)
-			if kind == "yaml" {
-				s.run(t, "windtunnel run "+name)
-			}
 		case name == "background":
 			if strings.HasPrefix(b.text, "windtunnel gate") {
 				s.newCluster(t)
@@ -56,16 +51,22 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 			}
 		default:
 			for line := range strings.Lines(b.text) {
+				if variable, isExport := strings.CutPrefix(line, "export "); isExport {
+					s.environment = append(s.environment, strings.TrimSpace(variable))
+					continue
+				}
 				s.run(t, strings.TrimSpace(line))
 				played++
 			}
 		}
 	}
 	require.NotZero(t, played)
-	s.playGoWorkload(t, goWorker)
-	text, err = os.ReadFile("docs/load/writing-jobs.md")
+	text, err = os.ReadFile("docs/load/jobs.md")
 	require.NoError(t, err)
-	for i, b := range blocks(string(text)) {
+	jobs, inGo, found := strings.Cut(string(text), "\n## Workloads in Go\n")
+	require.True(t, found)
+	s.playGoWorkload(t, inGo)
+	for i, b := range blocks(jobs) {
 		switch kind, name, _ := strings.Cut(b.info, " "); kind {
 		case "csv":
 			s.write(t, name, b.text)
@@ -78,11 +79,9 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 }
 
 // playGoWorkload starts a cluster with the worker of the page, in which its job runs.
-func (s *shop) playGoWorkload(t *testing.T, inCluster string) {
+func (s *shop) playGoWorkload(t *testing.T, section string) {
 	s.newCluster(t)
-	text, err := os.ReadFile("docs/load/workloads-in-go.md")
-	require.NoError(t, err)
-	for _, b := range blocks(string(text) + inCluster) {
+	for _, b := range blocks(section) {
 		switch b.info {
 		case "yaml":
 			s.write(t, "job.yaml", b.text)

@@ -15,5 +15,12 @@
 // What a disk does not see is found by a comparison and kept as it is: the changes of other programs, and of C code
 // that has threads.
 //
+// A power cut is planned as the number of a file operation. At that operation, the process notes its stack and exits.
+// By then state.go has divided its records into what is durable and what is pending. crash.go asks the chooser which
+// pending names, pages and attributes survive, and folder.go writes the result.
+//
+// kernel_linux_test.go runs generated sequences of calls on a node and on the kernel, and compares their results. To
+// cover another call, add a step in testdata/sequences.
+//
 //simvet:outside it works on real files and processes
 package nodedisk

@@ -8,9 +8,26 @@
 // up to the change, so bugs that need several delays or faults are reached step by step. Other runs are blind: a seed
 // draws their delays and faults. Races within dependencies, and delays that last until a timer fires, have their own
 // shares of the runs, and so have the bursts of a big test, which reverse many races at once.
-// docs/internals/planner.md describes the algorithm, and weights.go explains each weight.
 //
 // The plans of runs that had a new feature form the [Corpus], from which a later search starts.
+//
+// # Races and arms
+//
+// Vector clocks give the happens-before order of starts, wake-ups, closed channels and wait groups (races.go). Two
+// conflicting visits of one object that this order does not relate are a race. Locks add no order, because the other
+// goroutine could have had the lock first.
+//
+// An arm is one way to make a run. The arms share the runs as in a multi-armed bandit: one that finds new features gets
+// more. Some picks ignore all priorities, so that a wrong estimate starves nothing. weights.go explains each weight.
+//
+// # Holds
+//
+// A hold stops a goroutine of a node while a fault begins. places.go prefers the places that runs seldom pass and that
+// have had few holds. Places that runs pass equally often count as one operation, or else its first steps would take
+// all holds from its later ones.
+//
+// A workload notices stuck servers only if they are still stuck when its faults end, and a later restart mostly repairs
+// them. So in half of the runs with holds, no fault begins while no write has succeeded for 500 ms.
 //
 //simvet:outside it reads and writes the file of a corpus
 package planner

@@ -14,13 +14,13 @@ import (
 //go:generate go test . -run=TestThePageOfReasonsIsFresh -write
 
 func TestThePageOfReasonsIsFresh(t *testing.T) {
-	const page, marker = "../../../../docs/reference/reasons.md", "<!-- generated -->\n"
+	const page, marker = "../../../../docs/reference/exit-codes.md", "<!-- generated -->\n"
 	text, err := os.ReadFile(page)
 	require.NoError(t, err)
 	fresh, _, _ := strings.Cut(string(text), marker)
 	fresh += marker
 	for _, effect := range []Effect{Caused, Tolerated, Doubtful, Separate, Unchecked} {
-		fresh += fmt.Sprintf("\n## %s%s\n\n| reason | meaning |\n|---|---|\n",
+		fresh += fmt.Sprintf("\n### %s%s\n\n| reason | meaning |\n|---|---|\n",
 			strings.ToUpper(string(effect[:1])), effect[1:])
 		for _, row := range table() {
 			require.Equal(t, row, row.reason.row(), "a reason has one row")
@@ -29,11 +29,8 @@ func TestThePageOfReasonsIsFresh(t *testing.T) {
 			}
 		}
 	}
-	fresh += "\n## Notes of generated tests\n\nEach of these reasons makes a failure of `--types` a " +
-		"[note](../testing/types.md#generated-tests), whose effect is `cannot tell`.\n\n"
 	for _, note := range notes() {
 		require.Equal(t, Doubtful, note.Effect())
-		fresh += fmt.Sprintf("- `%s`\n", note)
 	}
 	if need.Write() {
 		require.NoError(t, os.WriteFile(page, []byte(fresh), 0o644))

@@ -1,5 +1,5 @@
 // Package settings reads and writes the "config" of a failure file: what runs the failure, and what a fix is judged by.
-// docs/reference/failure-file.md has a table of the keys.
+// [Config] describes each key, and package explore the rest of the file.
 //
 // Released versions refuse a file with an unknown field, and package simtest reads all files of a folder. So whatever a
 // file gains is a key here, and the text of a released key never changes. The settings that a run has drawn are keys,

@@ -2,8 +2,6 @@ package settings
 
 import (
 	"maps"
-	"os"
-	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -74,18 +72,6 @@ func TestAFileListsItsFeaturesAndAnUnknownOneIsNamed(t *testing.T) {
 	require.Equal(t, Features(0b101), Read(config).Features)
 	_, err := ReadFeatures(map[string]string{"machine features": "a warp"})
 	require.ErrorContains(t, err, `the feature "warp"`)
-}
-
-func TestTheManualHasEveryKeyAndFeature(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/reference/failure-file.md")
-	require.NoError(t, err)
-	names := append([]string{featuresKey}, featureNames...)
-	for key := range stored {
-		names = append(names, regexp.MustCompile(`\b\d\b|cache`).ReplaceAllString(key, "N"))
-	}
-	for _, name := range names {
-		require.Contains(t, string(page), "`"+name+"`")
-	}
 }
 
 func TestTheHashesOfTheFirstVersionAreRead(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
 )
 
-// This file has the rules of "Stopping the load" and "Changing a job while it runs" in docs/load/running.md.
+// This file has the rules of stopping a job (docs/operating/outages.md), and of changing it while it runs.
 
 // abortDelay is how long after the warm-up a threshold begins to abort a job.
 const abortDelay = 10

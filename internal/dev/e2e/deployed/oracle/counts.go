@@ -78,7 +78,7 @@ func (j *judge) checkLoad() {
 }
 
 // timeInIterations returns how long the users of a workflow have waited for responses. A function that has failed
-// takes as long as the earlier ones that have succeeded (docs/load/workloads-in-go.md).
+// takes as long as the earlier ones that have succeeded (docs/load/jobs.md).
 func (j *judge) timeInIterations(workflow int) (sum float64) {
 	type iteration struct {
 		end, took float64

@@ -6,7 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
 )
 
-// This file has the rules of docs/operating/outages.md, and of "When something fails" in docs/operating/cluster.md.
+// This file has the rules of docs/operating/outages.md.
 
 // freeFor returns for how long a fault costs nothing, or a negative time if it always may.
 func (j *judge) freeFor(f plan.Fault) float64 {

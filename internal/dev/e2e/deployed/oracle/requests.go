@@ -6,7 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
 )
 
-// This file has the rules of "Checks" and "Connections" in docs/load/writing-jobs.md: what one request is, and when it
+// This file has the rules of checks and connections in docs/load/jobs.md: what one request is, and when it
 // has succeeded.
 
 func (r Request) succeeded() bool {

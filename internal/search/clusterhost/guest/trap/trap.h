@@ -1,4 +1,4 @@
-// The library that catches every system call of a guest. docs/internals/guests.md explains it.
+// The library that catches every system call of a guest. The comment of package guest explains it.
 #ifndef WINDTUNNEL_TRAP_H
 #define WINDTUNNEL_TRAP_H
 
