@@ -43,5 +43,27 @@
 // In one run of four, the faults begin at once and disturb the first start of the servers. The first write then need
 // not succeed until the faults have ended. A program that was started before their end is restarted if it exits.
 //
+// With Holds, a livelock ends that wait early: the servers have sent each other at least 500 messages a second for five
+// seconds, and five times as many as in a quiet second. After an error of its disk, a server need not accept writes
+// until it is restarted. A single server gets one writing client, so list it twice to check concurrent writes.
+//
+// # The machine of a node
+//
+// A node has two processors and 16 GiB, and TCP and UDP over IPv4. Time begins on 11 March 2026; a test that needs a
+// later date sleeps until then before it starts nodes. A panic, an unexpected exit, and a runtime error that net/http
+// recovers in a handler fail the test.
+//
+// On amd64, C code that a Go program calls, such as SQLite, has the node's disk, except in threads that it starts. It
+// is not delayed, and sees the real network. O_DIRECT syncs nothing. A path with ".." does not lead above the folder of
+// the test, but a symbolic link does.
+//
+// An installed program inherits no variables from the test, and its name server is 127.0.0.11. The folders below
+// /var/lib, /var/log, /var/cache and /var/spool exist, but are empty. A file that it locks must be on its Disk. TCP has
+// no TIME_WAIT and no limit of the backlog. PgBouncer needs an empty unix_socket_dir, nginx "daemon off", and HAProxy
+// -db and "nbthread 1".
+//
+// PostgreSQL has the locale C, the time zone UTC and no autovacuum, and keeps 1 GB of WAL for standbys. MySQL reads no
+// option file, and has utf8mb4, the time zone UTC and no binary log.
+//
 //simvet:outside it serves tests, which run programs
 package cluster

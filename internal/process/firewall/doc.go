@@ -12,5 +12,13 @@
 //
 // The package needs Linux 5.9 on amd64 or arm64. It imports no other module, because internal/search/overlay uses it.
 //
+// Two kinds of connections are allowed besides. The C library may look up users at the sockets of nscd, systemd and
+// SSSD. A socket that is bound to 127.87.84.1 may reach any port of that address, which the overlay uses for its
+// stand-in sockets. A Unix socket that was renamed after its creation counts as the socket of a real server.
+//
+// A write through a bind mount counts as a write to its source. A hard link to a closed file fails as it does between
+// file systems. io_uring is turned off, because its operations could not be seen. A signal without SA_RESTART can fail
+// a call with EINTR while it is judged; such a run is repeated.
+//
 //simvet:outside it runs other processes
 package firewall

@@ -4,5 +4,13 @@
 // request. Its side is in the overlay's full/runtime/server.go. A [Pool] decides when a server pays off and when it
 // cannot be used. It never changes a run: whatever it does not serve, the caller runs in a new process.
 //
+// A start cannot be shared if it writes a file, leaves a file or a listener open, calls C code, starts a process or
+// locks its thread. Nor is a test served that has a cluster, --with or --outside, may not repeat, or takes more than a
+// second of CPU time. A server needs amd64 and /proc/self/pagemap.
+//
+// A served run sees the process ID that the start has stored, and the files that the start has read. So the first
+// served run with each failure, and an occasional other run, is repeated in a new process. If the two differ, the new
+// process counts, and the test is no longer served.
+//
 //simvet:outside it runs real processes
 package runserver

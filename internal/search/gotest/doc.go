@@ -14,5 +14,9 @@
 //
 // Not promised: that a test that passes under every schedule that was tried has no race.
 //
+// The build follows GOFLAGS, with these exceptions. -overlay must not change the standard library. -trimpath is
+// ignored, because reports read the files that stacks name. -modfile and -mod=vendor do not apply to a node's program
+// from another module. Flags for running tests, -cover and -json count only on the command line.
+//
 //simvet:outside it builds and runs programs
 package gotest

@@ -149,7 +149,7 @@ type program struct {
 	timed              bool // how long another process takes decides what the test does
 }
 
-// What docs/testing/limits.md says about programs and their limits.
+// What benchmarks/fidelity.md says about programs and their limits.
 var documented = []program{
 	{test: "TestSystemCallsOnConnection"},
 	{test: "TestSocketHasPortsOfItsOwn"},

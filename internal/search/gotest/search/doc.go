@@ -12,5 +12,19 @@
 //
 // Package run runs a single test, and package explain explains a failure. Package findings handles failure files.
 //
+// # What a baseline decides
+//
+//   - A test that fails, and passes under another schedule or fails in the same way in the plain run, is reported.
+//   - A test that always fails alone, and passes after earlier tests, is searched after those tests.
+//   - A test that always fails, and passes 20 to 100 runs of plain go test, needs something that is not simulated. It
+//     is not searched. If plain go test fails in another way, or cannot be tried, the search cannot tell.
+//   - A test that still computes at its last limit looks like a slow test. With --for it is not searched, and otherwise
+//     the search cannot tell. It never can if the test has failed a check by then, or only waits.
+//   - A test without another goroutine or a deadline has one schedule. It gets up to 30 runs, which vary the order of
+//     maps, random numbers and the time of day.
+//
+// A later run may compute or sleep for a minute, or forty times as long as its baseline, before it fails. The last
+// eighth of a search runs groups of up to eight tests in one process.
+//
 //simvet:outside it builds and runs programs
 package search

@@ -10,5 +10,10 @@
 // With [Tree.InPlace], or if nothing can enforce the rule, tests that write run in place. These runs never overlap with
 // another run and are never cut short, and after one that has skipped its cleanup, no run starts.
 //
+// The repository is the nearest folder under version control, or else the workspace or the module. The copy of a
+// worktree or a submodule includes git's folder, and links stand in for the files beside the repository. All copies
+// together have at most 4 GiB and 500,000 files, so runs may take turns. The paths of runtime.Caller and user.Current
+// lead into the private folders only in simulated runs, so a test that writes by them gets no runs of plain Go.
+//
 //simvet:outside it reads and writes real files
 package sourcetree

@@ -16,5 +16,16 @@
 //
 // [Identity] says whether two failures are the same, and [Stored] applies that to the failure of a file.
 //
+// Two failures are the same if these parts agree:
+//
+//   - The key: the kind of the failure and its line. For a helper without t.Helper, it includes the caller.
+//   - The subtest, for a failed check or a panic in a test file. Long numbers that look random are ignored.
+//   - The words of the message, without values, and without the order and the repetitions of a list.
+//   - The set of lines at which goroutines wait, for a deadlock or a leak.
+//
+// A data race, a test that does not end, a complaint of goleak and a broken invariant have only their key. A finding of
+// ops.Check without a line is compared by the operations that its shrunk program calls concurrently. An accepted file
+// without the key "whole message" is compared by the first three lines of its message.
+//
 //simvet:outside it describes other processes
 package verdict

@@ -15,5 +15,9 @@
 // Check chooses the serial orders and repetitions that a verdict needs. Nothing here does I/O or reads a clock: the
 // caller supplies the runs.
 //
+// Two times may differ by a further 250 ms, or by a second if they are in whole seconds. If serial runs show that
+// chance or background work sets a column, its times may differ by the whole run. A value that is computed from an ID,
+// such as a hash, is not renamed, and neither is the hidden rowid of SQLite: the user must ignore such columns.
+//
 //simvet:outside it judges runs after they have ended
 package equivalence
