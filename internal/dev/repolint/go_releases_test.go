@@ -7,12 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
-// A list of releases in the manual has all that are checked, or all of these that can build this module.
+// One page states the releases of Go, so that a new release changes one page.
 func TestManualNamesTheReleasesOfGoThatAreChecked(t *testing.T) {
 	read := func(name string) string {
 		text, err := os.ReadFile(name)
@@ -22,17 +23,16 @@ func TestManualNamesTheReleasesOfGoThatAreChecked(t *testing.T) {
 	all := gotool.ReleaseNames()
 	oldestForModule := regexp.MustCompile(` go (1\.\d+)`).FindStringSubmatch(read("go.mod"))[1]
 	require.Contains(t, all, oldestForModule)
-	_, newer, _ := strings.Cut(all, oldestForModule)
-	allowed := []string{all, "Go " + oldestForModule + newer}
-	require.Contains(t, read("docs/start/platforms.md"), all)
+	const platforms = "docs/start/platforms.md"
+	require.Contains(t, read(platforms), all)
 	require.Contains(t, read("deploy/devcontainer/Dockerfile"), "FROM golang:"+oldestForModule)
 
 	pages, err := filepath.Glob("docs/*/*.md")
 	require.NoError(t, err)
-	list := regexp.MustCompile(`Go 1\.\d+((,| and| or| to) (1\.\d+|later|newer))+`)
+	release := regexp.MustCompile(`\bGo 1\.\d+`)
 	for _, page := range append(pages, "README.md") {
-		for _, named := range list.FindAllString(read(page), -1) {
-			require.Contains(t, allowed, strings.ReplaceAll(named, " or ", " and "), page)
+		if filepath.ToSlash(page) != platforms {
+			assert.Empty(t, release.FindAllString(read(page), -1), "%s: link to %s instead", page, platforms)
 		}
 	}
 }

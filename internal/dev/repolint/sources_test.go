@@ -77,14 +77,19 @@ var sources = sync.OnceValues(func() ([]source, error) {
 })
 
 // files lists the module's files, slash-separated, without hidden files, build output and nested modules.
-var files = sync.OnceValue(func() []string {
+var files = sync.OnceValue(func() []string { return listFiles(false) })
+
+// repositoryFiles also has the files of nested modules, such as the benchmarks and some examples.
+var repositoryFiles = sync.OnceValue(func() []string { return listFiles(true) })
+
+func listFiles(withNestedModules bool) []string {
 	var names []string
 	// An error means that a folder was removed meanwhile. A test that needs its files fails later.
 	_ = filepath.WalkDir(".", func(name string, entry fs.DirEntry, _ error) error {
 		base := entry.Name()
 		if entry.IsDir() {
 			_, notOurs := os.Stat(filepath.Join(name, "go.mod"))
-			inner := name != "." && notOurs == nil
+			inner := name != "." && notOurs == nil && !withNestedModules
 			built := name == "bin" || name == "out"
 			if inner || built || name != "." && strings.HasPrefix(base, ".") && base != ".ci" {
 				return filepath.SkipDir
@@ -97,7 +102,7 @@ var files = sync.OnceValue(func() []string {
 		return nil
 	})
 	return names
-})
+}
 
 func ours(t *testing.T) []source {
 	t.Helper()

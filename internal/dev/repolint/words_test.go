@@ -151,7 +151,7 @@ var (
 )
 
 func TestMarkdownLinksLeadSomewhere(t *testing.T) {
-	for _, name := range files() {
+	for _, name := range repositoryFiles() {
 		if !strings.HasSuffix(name, ".md") || strings.Contains("/"+name, "/testdata/") {
 			continue
 		}
@@ -180,6 +180,29 @@ func TestMarkdownLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
+// Messages, help texts, comments and templates name a page by its path from the root of the repository.
+func TestPagesThatOtherFilesNameExist(t *testing.T) {
+	page := regexp.MustCompile(`\b((?:docs/[\w-]+|benchmarks)/[\w/-]+\.md)(?:#([\w-]+))?`)
+	for _, name := range repositoryFiles() {
+		if strings.HasPrefix(name, "testdata/released/") {
+			continue // Earlier releases have written these files.
+		}
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		if !strings.Contains(string(text), ".md") {
+			continue // The regular expression is slow.
+		}
+		for _, match := range page.FindAllStringSubmatch(string(text), -1) {
+			where, anchor := match[1], match[2]
+			if !slices.Contains(repositoryFiles(), where) {
+				t.Errorf("%s names %s, which does not exist", name, where)
+			} else if anchor != "" && !slices.Contains(anchors(t, where), anchor) {
+				t.Errorf("%s names the heading %s, which %s lacks", name, anchor, where)
+			}
+		}
+	}
+}
+
 func TestMarkdownTablesHaveHeaders(t *testing.T) {
 	headless := regexp.MustCompile(`(?m)^[^|\n]*\n(\| ?:?-{3,}:? ?)+\|$`)
 	for _, name := range files() {
@@ -193,13 +216,13 @@ func TestMarkdownTablesHaveHeaders(t *testing.T) {
 
 // The index of a page is the nearest README.md. The index of the manual links to the other indexes.
 func TestAnIndexListsEveryPageOfTheManualAndTheBenchmarks(t *testing.T) {
-	for _, name := range files() {
+	for _, name := range repositoryFiles() {
 		isPage := strings.HasPrefix(name, "docs/") && name != "docs/README.md" || path.Dir(name) == "benchmarks"
 		if !isPage || path.Ext(name) != ".md" {
 			continue
 		}
 		index := path.Join(path.Dir(name), "README.md")
-		if index == name || !slices.Contains(files(), index) {
+		if index == name || !slices.Contains(repositoryFiles(), index) {
 			index = "docs/README.md"
 		}
 		text, err := os.ReadFile(index)
