@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 )
 
@@ -63,13 +64,13 @@ func (u *userRun) reachPairs() {
 
 // reachEnding records the coverage states of an ending.
 func (u *userRun) reachEnding(end *outcome.Ending) {
-	verdict := outcome.Verdict(u.exitCode)
-	isDecided := verdict == "passed" || verdict == "failed"
+	isDecided := u.exitCode == exitcode.OK || u.exitCode == exitcode.Failed
 	for _, state := range []struct {
 		name    string
 		reached bool
 	}{
-		{"a run " + verdict, isDecided}, {"a run had no verdict", verdict == "no verdict" || verdict == "incomplete"},
+		{"a run passed", u.exitCode == exitcode.OK}, {"a run failed", u.exitCode == exitcode.Failed},
+		{"a run had no verdict", !isDecided && u.exitCode != exitcode.Cancelled},
 		{"a verdict needed no window", isDecided && end.WarmUp > 0 && end.Result.Unwindowed.Sent() > 0},
 		{"a result named a clock", len(end.Result.Clocks) > 0},
 		{"a threshold aborted a run", end.Aborted != nil}, {"a run could not be guarded", end.Unguarded},

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -55,10 +54,7 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 	first := get(t, site+"/"+page)
 	require.Contains(t, first, ">120<", "without a script, as for curl")
 	require.Contains(t, first, ">passed<")
-	events := get(t, site+"/"+page+"/events")
-	require.True(t, strings.HasSuffix(events, "event: ended\ndata: \n\n"), events)
-	require.Contains(t, events, ">120<")
-	require.Contains(t, events, ">passed<", "the gate judges the job by its thresholds")
+	require.Contains(t, get(t, site+"/"+page+"/update"), ">passed<")
 	if b, found := browser.Find(); found {
 		for after := 2 * time.Second; ; after *= 2 { // the browser may need long on a busy machine
 			shown, err := b.Text(t.Context(), site+"/"+page, after)
@@ -103,21 +99,15 @@ func TestRunCanBeWatchedInABrowser(t *testing.T) {
 	run := start(t, "run", jobFile(t, job), "--web", "127.0.0.1:0")
 	site := regexp.MustCompile(`see (http://\S+)/`).FindStringSubmatch(run.said)[1]
 	require.Contains(t, get(t, site), "short")
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, site+"/events", http.NoBody)
-	require.NoError(t, err)
-	answer, err := http.DefaultClient.Do(request)
-	require.NoError(t, err)
-	defer answer.Body.Close()
-	events := bufio.NewReader(answer.Body)
-	for line := ""; !strings.Contains(line, ">running<"); {
-		line, err = events.ReadString('\n')
-		require.NoError(t, err)
+	until := func(text string) (content string) {
+		for !strings.Contains(content, text) {
+			content = get(t, site+"/update")
+		}
+		return content
 	}
+	until(">running<")
 	seen() // the requests are answered now, and the job can end
-	rest, err := io.ReadAll(events)
-	require.NoError(t, err)
-	_, last, _ := strings.Cut(string(rest), ">passed<")
-	require.Contains(t, last, ">120<")
+	require.Contains(t, until(">passed<"), ">120<")
 	require.NoError(t, run.Wait())
 }
 

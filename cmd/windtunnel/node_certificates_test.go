@@ -84,8 +84,8 @@ workflows: [{name: request, rate: 50/s, duration: 200ms, http: {url: /}}]
 	require.Zero(t, code, out+problems)
 	job := regexp.MustCompile(`\(job (\w+)\)`).FindStringSubmatch(out)[1]
 
-	events := get(t, s.site+"/jobs/"+job+"/events")
-	require.Contains(t, events, ">passed<", "open pages show all jobs")
+	page := get(t, s.site+"/jobs/"+job+"/update")
+	require.Contains(t, page, ">passed<", "open pages show all jobs")
 	jobs := get(t, s.site+"/")
 	require.Contains(t, jobs, job+" of ann")
 	require.Contains(t, jobs, `<td class="wide">dc</td><td>manager-dc</td>`)

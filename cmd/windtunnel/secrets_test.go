@@ -230,7 +230,7 @@ func (s *leakSearch) load() {
 	require.Contains(s, s.read("bodies.md"), "\n{")
 	s.shown["page"] = get(s.T, site)
 	page := regexp.MustCompile(`jobs/\w+`).FindString(s.shown["page"])
-	s.shown["job's page"] = get(s.T, site+"/"+page) + get(s.T, site+"/"+page+"/events") + get(s.T, site+"/metrics")
+	s.shown["job's page"] = get(s.T, site+"/"+page) + get(s.T, site+"/"+page+"/update") + get(s.T, site+"/metrics")
 	job := strings.TrimPrefix(page, "jobs/")
 	s.runWithOutputs(-1, []string{"follow", job, gate})
 	require.Eventually(s, func() bool {

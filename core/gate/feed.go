@@ -16,11 +16,12 @@ type feed struct {
 
 // subscription is the position of one client.
 type subscription struct {
-	client core.Address
-	signal core.Signal
-	rules  core.Rules // nil in production
-	sent   uint64     // the last number that was acknowledged
-	epoch  uint64     // raised when the client subscribes again: an older response does not move the position
+	client  core.Address
+	signal  core.Signal
+	rules   core.Rules // nil in production
+	sent    uint64     // the last number that was acknowledged
+	epoch   uint64     // raised when the client subscribes again: an older response does not move the position
+	dropped bool       // see dropIdle
 }
 
 // allow lets the pushes up to a number be sent.

@@ -287,6 +287,21 @@ func TestWhatAJobHasNoRoomForIsRefusedAndTakesNoMemory(t *testing.T) {
 	})
 }
 
+func TestReadersOfAResultLeaveFewSubscriptions(t *testing.T) {
+	withJobs(t, 1, func(r *check.Run, env core.Env, _ *term, _ []*driver) {
+		behind := &subscription{}
+		f := feed{through: 5, subscriptions: []*subscription{behind}}
+		var readers []*subscription
+		for range 2 * maxIdle {
+			f.dropIdle()
+			readers = append(readers, &subscription{sent: 5, signal: env.NewSignal()})
+			f.subscriptions = append(f.subscriptions, readers[len(readers)-1])
+		}
+		require.Equal(r, append([]*subscription{behind}, readers[maxIdle:]...), f.subscriptions)
+		require.True(r, readers[0].dropped)
+	})
+}
+
 func TestSubscribersAndDatacentersAreBounded(t *testing.T) {
 	withJobs(t, 1, func(r *check.Run, _ core.Env, g *term, jobs []*driver) {
 		jobs[0].feed.subscriptions = slices.Repeat([]*subscription{{}}, maxSubscribers)

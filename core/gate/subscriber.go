@@ -14,6 +14,7 @@ import (
 
 const (
 	maxSubscribers   = 1024                  // of one job at a time
+	maxIdle          = 64                    // subscribers that have all pushes of a job that has ended
 	maxBatch         = 64                    // pushes in one call
 	shortPushTimeout = 10 * time.Millisecond // of a first try, in a rare branch
 )
@@ -41,6 +42,9 @@ func subscribe(h *handle, client core.Address, after uint64) error {
 			return nil
 		}
 	}
+	if h.state().Terminal() {
+		h.feed.dropIdle()
+	}
 	if len(h.feed.subscriptions) == maxSubscribers {
 		return rpc.Errorf(rpc.Busy, "%d clients follow job %s, the most that may", maxSubscribers, h.ID)
 	}
@@ -51,12 +55,27 @@ func subscribe(h *handle, client core.Address, after uint64) error {
 	return nil
 }
 
+// dropIdle drops the oldest subscription that has all pushes, if there are maxIdle such. Each `windtunnel list` reads
+// the results of ended jobs, and without a further push the gate never learns that such a client is gone. A client that
+// is still there subscribes again.
+func (f *feed) dropIdle() {
+	idle := slices.DeleteFunc(slices.Clone(f.subscriptions), func(s *subscription) bool { return s.sent < f.through })
+	if len(idle) >= maxIdle {
+		idle[0].dropped = true
+		idle[0].signal.Notify()
+		f.subscriptions = slices.DeleteFunc(f.subscriptions, func(s *subscription) bool { return s.dropped })
+	}
+}
+
 func (s subscriber) run() {
 	h, failed := s.h, 0
 	h.budgets.subscribers.Add(1)
 	defer h.budgets.subscribers.Add(-1)
 	for h.life.Err() == nil {
-		batch, epoch := s.next()
+		batch, epoch, dropped := s.next()
+		if dropped {
+			return
+		}
 		if batch == nil {
 			failed = 0
 			_ = s.signal.Wait(h.life, core.Forever)
@@ -83,7 +102,7 @@ func (s subscriber) run() {
 }
 
 // next returns the next batch, or nil when there is nothing to send.
-func (s subscriber) next() (_ *pushlog.Batch, epoch uint64) {
+func (s subscriber) next() (_ *pushlog.Batch, epoch uint64, dropped bool) {
 	h := s.h
 	h.lock.Lock()
 	defer h.lock.Unlock()
@@ -92,11 +111,11 @@ func (s subscriber) next() (_ *pushlog.Batch, epoch uint64) {
 	if h.env.Rare("gate/one-push-a-call") && limit < maxBatch/4 { // A longer backlog would delay the client too much.
 		limit = min(limit, 1)
 	}
-	if limit == 0 {
-		return nil, s.epoch
+	if limit == 0 || s.dropped {
+		return nil, s.epoch, s.dropped
 	}
 	batch := log.After(s.sent, limit, h.budgets.pushLimit(h.config.PushBytes))
-	return core.Publish(h.env, &batch), s.epoch
+	return core.Publish(h.env, &batch), s.epoch, false
 }
 
 // send makes the call. A client that takes only a part says so in its response, and gets the rest again.

@@ -45,6 +45,8 @@ type KeptResult struct {
 	Errors    uint64 // includes requests without a response
 	P50, P99  time.Duration
 	Team      string // of Owner when it submitted the job, by the gate's policy; may be empty
+	// Interrupted is the part of Requests that was in flight when the load was stopped. The error rate leaves it out.
+	Interrupted uint64
 }
 
 // Fields implements wire.Message.
@@ -61,6 +63,7 @@ func (m *KeptResult) Fields(c *wire.Coder) {
 	c.Duration(10, &m.P50)
 	c.Duration(11, &m.P99)
 	c.String(12, &m.Team)
+	c.Uint64(13, &m.Interrupted)
 }
 
 // KeptFileRequest asks for a part of a kept result, which may be larger than a message.

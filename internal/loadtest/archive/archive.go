@@ -107,11 +107,11 @@ func (a *Archive) sort() {
 
 // summaryOf returns the main figures of a result.
 func summaryOf(d *results.Document) protocol.KeptResult {
-	d = d.AsMeasured()
+	h := d.Headline()
 	kept := protocol.KeptResult{
-		Job: d.Job, Name: d.Name, Owner: d.Owner, Team: d.Team, State: d.State, Code: uint32(max(d.ExitCode, 0)),
-		Elapsed: milliseconds(&d.ElapsedMS), Requests: d.Requests, Errors: d.Failed + d.Unknown,
-		P50: milliseconds(d.Latency.P50), P99: milliseconds(d.Latency.P99),
+		Job: d.Job, Name: d.Name, Owner: d.Owner, Team: d.Team, State: d.State, Code: uint32(max(h.ExitCode, 0)),
+		Elapsed: milliseconds(&d.ElapsedMS), Requests: h.Requests, Errors: h.Errors,
+		Interrupted: h.Requests - min(h.Ended, h.Requests), P50: milliseconds(h.P50), P99: milliseconds(h.P99),
 	}
 	if d.Started != nil {
 		kept.Started = d.Started.UnixNano()
@@ -123,7 +123,7 @@ func milliseconds(ms *float64) time.Duration {
 	if ms == nil {
 		return 0
 	}
-	return time.Duration(*ms * float64(time.Millisecond))
+	return results.Duration(*ms)
 }
 
 // Has reports whether there is a result of a job.

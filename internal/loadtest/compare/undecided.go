@@ -4,17 +4,16 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/loadtest/export"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // Undecided says why the figures of a run say little about the target: it has no verdict, or it has failed although
 // load was lost or the load generator was too slow. Otherwise it returns "".
 func Undecided(d *results.Document) string {
-	switch export.Verdict(d) {
-	case "passed":
+	switch d.Verdict() {
+	case results.Passed:
 		return ""
-	case "failed":
+	case results.Failed:
 		for _, t := range d.Thresholds {
 			isOfCluster := t.Name == "send_lag_p99" || t.Name == "no_resources" || t.Name == "worker_lost"
 			if isOfCluster && t.Crossed && !t.Accepted && d.OK > 0 {

@@ -19,17 +19,18 @@ func JUnit(d *results.Document) ([]byte, error) {
 			s.Properties = append(s.Properties, junit.Property{Name: "tags " + p.Workflow, Value: p.Tags.String()})
 		}
 	}
+	m := d.AsMeasured()
 	run := junit.Case{Class: class, Name: "run", Out: fmt.Sprintf(
-		"%d of %d requests sent, %d ok, %d failed, %d no response", d.Requests, d.Planned, d.OK, d.Failed, d.Unknown)}
+		"%d of %d requests sent, %d ok, %d failed, %d no response", m.Requests, m.Planned, m.OK, m.Failed, m.Unknown)}
 	crossed := false
 	for _, t := range d.Thresholds {
 		crossed = crossed || t.Crossed && !t.Undecided && !t.Accepted
 	}
 	reason := d.State + ": " + cmp.Or(d.Reason, d.Message, run.Out)
-	switch verdict := Verdict(d); {
-	case verdict == "passed":
-	case verdict == "failed" && crossed: // The threshold's own test case reports the failure.
-	case verdict == "failed":
+	switch verdict := d.Verdict(); {
+	case verdict == results.Passed:
+	case verdict == results.Failed && crossed: // The threshold's own test case reports the failure.
+	case verdict == results.Failed:
 		run.Failure = &junit.Problem{Message: reason, Kind: "failed", Text: run.Out}
 	default:
 		run.Error = &junit.Problem{Message: reason, Kind: verdict, Text: run.Out}

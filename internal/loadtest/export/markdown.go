@@ -28,12 +28,15 @@ func Markdown(d *results.Document) ([]byte, error) {
 // MarkdownWithBodies is Markdown with the bodies of failed requests and of their responses.
 func MarkdownWithBodies(d *results.Document) ([]byte, error) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "## %s: %s\n\n", Code(d.Name), Verdict(d))
-	if d.Reason != "" && d.HighestRate == nil {
-		fmt.Fprintf(&b, "%s\n\n", Code(d.Reason))
+	fmt.Fprintf(&b, "## %s: %s\n\n", Code(d.Name), d.Verdict())
+	why := d.Explanation()
+	if d.HighestRate != nil {
+		why = d.Message // A search has its own answer.
 	}
-	if d.Message != "" {
-		fmt.Fprintf(&b, "%s\n\n", Code(d.Message))
+	for _, line := range append([]string{why}, outcome.Problems(d)...) {
+		if line != "" {
+			fmt.Fprintf(&b, "%s\n\n", Code(line))
+		}
 	}
 	if !d.Complete {
 		b.WriteString("**The result is incomplete**: not every planned request is accounted for.\n\n")
@@ -57,13 +60,10 @@ func MarkdownWithBodies(d *results.Document) ([]byte, error) {
 		b.WriteByte('\n')
 	}
 	if d.Started != nil {
-		fmt.Fprintf(&b, "\n%s, %.1f s, job %s\n", d.Started.Format(time.RFC3339), d.ElapsedMS/1000, Code(d.Job))
+		fmt.Fprintf(&b, "\n%s, %.1f s, job %s\n", d.Started.Format(time.RFC3339), d.Ran().Seconds(), Code(d.Job))
 	}
 	return []byte(b.String()), nil
 }
-
-// Verdict returns the result in a word or two.
-func Verdict(d *results.Document) string { return outcome.Verdict(d.ExitCode) }
 
 func thresholds(b *strings.Builder, all []results.Threshold) {
 	var table [][]string
@@ -102,26 +102,29 @@ func rows(d *results.Document) [][]string {
 }
 
 func planned(n results.Counts) uint64 {
-	sum := n.Requests
-	for _, more := range n.NotSent {
-		sum += more
-	}
-	return sum
+	return n.Requests + results.Sum(n.NotSent)
 }
 
 // notes says what the table does not show.
 func notes(b *strings.Builder, d *results.Document) {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	if d.Errors() > 0 {
+		add("%.4g%% of the requests that ended have failed or got no response.",
+			100*float64(d.Errors())/float64(d.Ended()))
+	}
 	if d.Throughput > 0 {
 		add("%.4g requests a second were sent, %.4g got a response.", d.Rate, d.Throughput)
 	}
 	if d.Interrupted > 0 {
 		add("%d were in flight when the load was stopped; they are no errors.", d.Interrupted)
 	}
+	if n := results.Sum(d.NotSent); n > 0 {
+		add("%d were not sent.", n)
+	}
 	if i := d.Iterations; i != nil {
 		add("%d iterations of %d planned: %d ok, %d failed; p50 %s with pauses, %s without.",
-			i.OK+i.Failed+i.Unknown+i.Interrupted, i.Planned, i.OK, i.Failed+i.Unknown,
+			i.Started(), i.Planned, i.OK, i.Failed+i.Unknown,
 			Milliseconds(i.Duration.P50), Milliseconds(i.WithoutPauses.P50))
 	}
 	if d.CountsIterations() {

@@ -99,10 +99,10 @@ func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *tri
 	switch status := known.status; {
 	case status != nil && status.State != protocol.JobRunning:
 	case status != nil && status.LedgerFailing >= maxUnguarded:
-		return &trip{text: fmt.Sprintf("`or abort` cannot be checked: the gate has not written its ledger for %v",
+		return &trip{text: fmt.Sprintf("%s: the gate has not written its ledger for %v", outcome.Unguarded,
 			maxUnguarded)}
 	case known.leaderless >= maxUnguarded:
-		return &trip{text: fmt.Sprintf("`or abort` cannot be checked: no gate has led for %v", maxUnguarded)}
+		return &trip{text: fmt.Sprintf("%s: no gate has led for %v", outcome.Unguarded, maxUnguarded)}
 	}
 	return nil
 }
@@ -124,5 +124,5 @@ func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowl
 	if crossed == nil {
 		return nil
 	}
-	return &trip{crossed.Finding(), crossed, byInterim}
+	return &trip{outcome.AbortReason(crossed, byInterim), crossed, byInterim}
 }

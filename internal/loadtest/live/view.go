@@ -138,7 +138,7 @@ func (v *View) rates(points []series.Point, width int) []string {
 	t, _, _ := v.Status.InRequests()
 	problems, colour := "none", green
 	if bad := t.Errors() + t.NotSentTotal(); bad > 0 {
-		problems, colour = outcome.Problems(v.Status), red
+		problems, colour = outcome.Errors(v.Status), red
 	}
 	size := min(max(10, width-labelSize-32), width-labelSize-10)
 	var causes []string
@@ -267,6 +267,4 @@ func reversed(points []series.Point) []series.Point {
 	return points
 }
 
-func duration(ms float64) string {
-	return outcome.Duration(time.Duration(ms * float64(time.Millisecond)))
-}
+func duration(ms float64) string { return outcome.Milliseconds(&ms) }

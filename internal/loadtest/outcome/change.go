@@ -30,8 +30,10 @@ func changesOf(all []protocol.WorkflowChange) (out []results.Change) {
 }
 
 // ChangeLines describes changes: "browse, search: 200/s from 12.3s".
-func ChangeLines(all []protocol.WorkflowChange) (lines []string) {
-	for _, c := range changesOf(all) {
+func ChangeLines(all []protocol.WorkflowChange) []string { return changeLines(changesOf(all)) }
+
+func changeLines(all []results.Change) (lines []string) {
+	for _, c := range all {
 		lines = append(lines, results.OneLine(strings.Join(c.Workflows, ", ")+": "+c.String()))
 	}
 	return lines
@@ -72,13 +74,4 @@ func (e *Ending) changedPlan() []results.Plan {
 		}
 	}
 	return plans
-}
-
-// changes shows how the load was changed while it ran.
-func (e *Ending) changes(b *strings.Builder) {
-	name := "changed"
-	for _, line := range ChangeLines(e.Status.Changes) {
-		fmt.Fprintf(b, "  %-16s %s\n", name, line)
-		name = ""
-	}
 }

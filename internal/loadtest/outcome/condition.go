@@ -107,6 +107,9 @@ func loadSoFar(c *threshold.Condition, totals *measured.Totals) time.Duration {
 	return own.Span()
 }
 
+// atLeast begins a figure that counts the waiting times of requests in flight.
+const atLeast = "at least "
+
 // judgeSoFar judges a running job, for which only the faults of the load generator are known as uncertainties. The
 // condition is undecided until a request is counted. The time that requests in flight have waited so far can break a
 // response time limit, but never helps to meet it.
@@ -116,7 +119,7 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 		with.Times = new(f.waiting.Clone())
 		with.Times.Merge(f.Times)
 		if judged := with.judge(noResources, causeStall); isCertain(&judged) {
-			judged.Seen, judged.InFlight, judged.Range.High = "at least "+judged.Seen, true, nil
+			judged.Seen, judged.InFlight, judged.Range.High = atLeast+judged.Seen, true, nil
 			return judged
 		}
 	}

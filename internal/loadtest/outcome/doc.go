@@ -2,11 +2,11 @@
 //
 //	Ending     everything known about a job that has ended
 //	  Judge      compares the range of each figure with its threshold; uncertainty.go lists what widens a range
-//	  Summary    the result as text
-//	  JSON       results.json
-//	  ExitCode   the exit code; VerdictLine gives its reason
-//	Status     the state of a running job as text; StatusJSON as JSON
-//	State, Workflow, Problems    parts of it, for the progress lines of a running job
+//	  ExitCode   the exit code
+//	  Document   the figures and the verdict as one value, which all views show; LiveDocument while the job runs
+//	Summary, VerdictLine, Problems    a document as text
+//	Status, StatusJSON                a job's state with its document, for `windtunnel status`
+//	State, Workflow, Sent, Errors     the progress of a running job, with its warm-up
 //
 // A rate per second takes its duration from the plans: see series.Span. Its range is unbounded unless its part has run
 // whole, or has lost no more than the job tolerates.

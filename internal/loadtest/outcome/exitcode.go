@@ -15,35 +15,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// Verdict returns an exit code for a result in a word or two.
-func Verdict(code int) string {
-	switch code {
-	case exitcode.OK, exitcode.NotWritten:
-		return "passed"
-	case exitcode.Incomplete:
-		return "incomplete"
-	case exitcode.Cancelled:
-		return "cancelled"
-	case exitcode.Unreliable:
-		return "no verdict"
-	}
-	return "failed"
-}
-
 // ExitCode returns the exit code for the result.
 func (e *Ending) ExitCode() int {
 	code, _ := e.verdict()
 	return code
-}
-
-// VerdictLine returns the last line of the summary, after an empty one: passed, failed or no verdict, and why.
-func (e *Ending) VerdictLine() string {
-	code, reason := e.verdict()
-	word := Verdict(code)
-	if code != exitcode.OK && code != exitcode.Failed {
-		word = Verdict(exitcode.Unreliable)
-	}
-	return "\n" + word + ": " + results.OneLine(strings.TrimPrefix(reason, word+": ")) + "\n"
 }
 
 // isByGate reports whether the gate, and no user, has cancelled a job. Gates of all versions send these messages.
@@ -200,16 +175,18 @@ func (e *Ending) uncheckedErrors() (rate float64, text string) {
 	return rate, fmt.Sprintf("%s of the requests failed (%d of %d)", percent(rate), n.Errors(), n.Measured())
 }
 
+const noneSucceeded = "no request succeeded"
+
 // noSuccess says so if no request has succeeded, or all have failed after the warm-up. Otherwise it returns "".
 func (e *Ending) noSuccess() string {
 	if n := sumOf(e.Result); n.Applied.OK == 0 && n.Applied.Errors() > 0 && !e.Result.Books.Balanced() {
-		return "no request succeeded, of those that were reported"
+		return noneSucceeded + ", of those that were reported"
 	}
 	if e.Result.Planned > 0 && sumOf(e.Result).Applied.OK == 0 {
-		return "no request succeeded"
+		return noneSucceeded
 	}
 	if n, _ := e.judged(e.WarmUp); n.OK == 0 && n.Errors() > 0 {
-		return "no request succeeded after the warm-up"
+		return noneSucceeded + " after the warm-up"
 	}
 	return ""
 }

@@ -42,7 +42,7 @@ func Failures(d *results.Document, failures []results.Failure) string {
 	for i := range failures {
 		f := &failures[i]
 		fmt.Fprintf(&b, "\n%s, after %s, at %s\n%s", results.OneLine(f.Title()),
-			milliseconds(&f.TookMS), f.At.Format("15:04:05.000"), f.Text())
+			Milliseconds(&f.TookMS), f.At.Format("15:04:05.000"), f.Text())
 		switch {
 		case f.Answer == nil:
 			fmt.Fprintf(&b, "  no response%s\n", because(f.Error))

@@ -209,7 +209,8 @@ func TestAFailedJobFailsTheTargetOnlyByItsResponses(t *testing.T) {
 	e.Result.State, e.Result.Message = protocol.JobFailed, "no worker has the function"
 	e.Judge(conditions(t, 2*time.Second, "requests > 500"))
 	require.Equal(t, exitcode.Incomplete, e.ExitCode())
-	require.Contains(t, e.VerdictLine(), "no measurement shows a failure of the target: no worker has the function")
+	require.Contains(t, VerdictLine(e.Document()),
+		"no measurement shows a failure of the target: no worker has the function")
 	e.Judge(conditions(t, 2*time.Second, "errors < 1"))
 	require.Equal(t, exitcode.Failed, e.ExitCode())
 }

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/strictmath"
@@ -57,9 +56,9 @@ func HighestAnswer(h *results.HighestRate) string {
 }
 
 // highest shows the answer first, then the response times by rate.
-func (e *Ending) highest(b *strings.Builder) {
-	h := e.Highest
-	fmt.Fprintf(b, "%s: %s\n\n  %-11s %s\n", results.OneLine(e.Result.Name), HighestAnswer(h), "criteria",
+func highest(b *strings.Builder, d *results.Document) {
+	h := d.HighestRate
+	fmt.Fprintf(b, "%s: %s\n\n  %-11s %s\n", results.OneLine(d.Name), HighestAnswer(h), "criteria",
 		results.OneLine(h.Criteria))
 	if h.Reason != "" {
 		reason := strings.ReplaceAll(results.OneLine(h.Reason), "; ", "\n"+strings.Repeat(" ", 14)) // a line each
@@ -100,12 +99,5 @@ func RateStepHeader() string {
 func RateStepLine(s *results.RateStep) string {
 	mark := map[string]string{results.StepHolds: "✓", results.StepExceeds: "✗"}[s.Result]
 	return fmt.Sprintf("%-2s%9s%10s%9s%9s%8s", cmp.Or(mark, "?"), results.PerSecond(s.Rate),
-		results.PerSecond(s.Answered), milliseconds(s.P50), milliseconds(s.P99), percent(math.Round(s.Errors*1e4)/1e4))
-}
-
-func milliseconds(ms *float64) string {
-	if ms == nil {
-		return "-"
-	}
-	return Duration(time.Duration(*ms * float64(time.Millisecond)))
+		results.PerSecond(s.Answered), Milliseconds(s.P50), Milliseconds(s.P99), percent(math.Round(s.Errors*1e4)/1e4))
 }

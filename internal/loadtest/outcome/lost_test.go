@@ -81,7 +81,8 @@ func TestLostLoadIsWeighedAgainstThePartOfAThreshold(t *testing.T) {
 	e := withLoss(cutOff, false)
 	judgeLoss(t, e, conditionOn(t, "p95 < 1s", threshold.Part{Workflow: "pay"}), 0.01)
 	require.Contains(t, e.printed(false), "? p95 < 1s  1.00ms or more  (undecided: lost load)")
-	require.Contains(t, e.VerdictLine(), "has lost too much of its load (worker_lost is 33.33% (5 of 15), limit 1%)")
+	require.Contains(t, VerdictLine(e.Document()),
+		"has lost too much of its load (worker_lost is 33.33% (5 of 15), limit 1%)")
 }
 
 func TestAJobMayAllowAPartToLoseLoad(t *testing.T) {
@@ -137,7 +138,7 @@ func TestTheOutcomesOfRefusedRequestsCount(t *testing.T) {
 	e := withLoss(stats.Line{Refused: stats.Counts{Failed: 7}}, false)
 	e.Result.AcceptLost = true // It accepts unknown outcomes, and these are known.
 	require.Equal(t, exitcode.Failed, judgeLoss(t, e, conditions(t, 0, "errors < 1").Conditions[0], 0.01))
-	require.Contains(t, e.VerdictLine(), "reported too late count, too (errors is 7,")
+	require.Contains(t, VerdictLine(e.Document()), "reported too late count, too (errors is 7,")
 }
 
 func TestRefusedRequestsAreLostLoad(t *testing.T) {
@@ -155,7 +156,7 @@ func TestAStepHasTheSentShareOfItsWorkflow(t *testing.T) {
 	waiting.Applied.NotSent[stats.NotStarted] = 10
 	e := withLoss(waiting, true)
 	require.Equal(t, exitcode.Failed, judgeLoss(t, e, conditionOn(t, "rate > 95%", threshold.Part{Step: "pay"}), 0.01))
-	require.Contains(t, e.VerdictLine(), "is 50%")
+	require.Contains(t, VerdictLine(e.Document()), "is 50%")
 }
 
 func TestUnknownResponseTimesThatMayDecideLeaveNoVerdict(t *testing.T) {

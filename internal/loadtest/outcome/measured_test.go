@@ -142,6 +142,6 @@ func TestTheSummaryNamesAWorkflowThatHadNoWarmUp(t *testing.T) {
 			s.Planned, s.Sent, s.End = s.Planned.Add(time.Minute), s.Sent.Add(time.Minute), s.End.Add(time.Minute)
 		}
 	})
-	require.Contains(t, e.Summary(false), "Workflow wf had no warm-up")
-	require.NotContains(t, e.Summary(false), "Workflow pay had")
+	require.Contains(t, Summary(e.Document(), false), "Workflow wf had no warm-up")
+	require.NotContains(t, Summary(e.Document(), false), "Workflow pay had")
 }

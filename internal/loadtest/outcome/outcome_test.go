@@ -46,7 +46,16 @@ func result(state protocol.JobState) *protocol.JobResult {
 }
 
 // printed returns what a command prints at the end of a job.
-func (e *Ending) printed(verbose bool) string { return e.Summary(verbose) + e.VerdictLine() }
+func (e *Ending) printed(verbose bool) string {
+	return Summary(e.Document(), verbose) + VerdictLine(e.Document())
+}
+
+// documentOf returns the document of a running job.
+func documentOf(s protocol.JobStatus) *results.Document {
+	return (&Ending{Result: WithStatus(protocol.JobResult{}, s), Status: s}).LiveDocument()
+}
+
+func statusJSON(s protocol.JobStatus) ([]byte, error) { return StatusJSON(s, documentOf(s)) }
 
 // unbalanced returns a result whose worker was lost and has not answered.
 func unbalanced(state protocol.JobState) *protocol.JobResult {
@@ -185,7 +194,7 @@ func TestTheSummaryOfARun(t *testing.T) {
   failed           6 (6.25%)
     4 x connection refused (dial tcp: connection refused)
     2 x status 503
-  not sent         4 (4%)
+  not sent         4 (4% of the plan)
     4 x too many requests were in flight already
   response time    p50 48ms    p90 88ms    p95 91ms    p99 96ms    max 96ms
     without delay  p50 1.00ms  p90 1.00ms  p95 1.00ms  p99 1.00ms  max 1.00ms
@@ -350,13 +359,14 @@ func TestAStatusSaysWhatIsWaitedForAndWhatIsLost(t *testing.T) {
   workflow wf COMPLETED
   workflow browse SKIPPED: login did not complete
   dc-a/w2 lost at 14:02:10
-`, Status(s))
-	text, err := StatusJSON(s)
+`, Status(s, documentOf(s)))
+	text, err := statusJSON(s)
 	require.NoError(t, err)
 	require.JSONEq(t, `{"job": "j1", "state": "QUEUED", "message": "http://t is another job's", "place": 2,
 		"planned": 100, "requests": 5, "ok": 3, "failed": 2, "unknown": 0, "elapsed_ms": 1500,
 		"waited_ms": 1200, "max_wait_ms": 86400000,
-		"not_sent": {"not_started": 0, "cut_off": 0, "cancelled": 0, "worker_lost": 0, "no_resources": 0},
+		"not_sent": {"not_started": 0, "cut_off": 0, "cancelled": 0, "worker_lost": 0, "no_resources": 0,
+			"not_run": 0},
 		"causes": [{"outcome": "ok", "status": 200, "cause": "status 200", "count": 3},
 			{"outcome": "failed", "cause": "timeout", "count": 2}],
 		"deadline_ms": 60000, "level": "NONE", "lost": ["dc-a/w2 lost at 14:02:10"], "workflows": [

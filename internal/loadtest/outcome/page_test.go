@@ -25,7 +25,7 @@ func TestResultsPageNamesEveryField(t *testing.T) {
 	e.Course = courseOf(6)
 	results, err := e.JSON()
 	require.NoError(t, err)
-	status, err := StatusJSON(skipping())
+	status, err := statusJSON(skipping())
 	require.NoError(t, err)
 	for _, key := range regexp.MustCompile(`"(\w+)":`).FindAllStringSubmatch(string(results)+string(status), -1) {
 		require.Regexp(t, `\b`+key[1]+`\b`, string(page), "docs/reference/results.md does not explain it")

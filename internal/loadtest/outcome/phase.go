@@ -22,19 +22,14 @@ func phasesOf(times *stats.PhaseTimes) map[string]results.Quantiles {
 	return out
 }
 
-// phases shows the phases of connecting if one of twenty requests has waited for that, since this is often a mistake in
-// the job or the target. verbose shows all phases.
-func phases(b *strings.Builder, requests *stats.Requests, verbose bool) {
-	times := requests.Measures.Phases
-	if times == nil {
-		return
-	}
-	connecting := times.Connect.Count()*20 >= requests.Counts.Measured()
-	for name, s := range times.All() {
-		ofConnecting := s != &times.FirstByte && s != &times.Transfer
-		if s.Count() > 0 && (verbose || connecting && ofConnecting) {
-			fmt.Fprintf(b, "  %-16s p50 %-7s p99 %-7s of %d requests\n", "  "+results.PhaseText(name),
-				Duration(s.Quantile(0.5)), Duration(s.Quantile(0.99)), s.Count())
+// phaseLines shows the phases of connecting if one of twenty requests has waited for that, since this is often a
+// mistake in the job or the target. verbose shows all phases.
+func phaseLines(b *strings.Builder, d *results.Document, verbose bool) {
+	connecting := d.Phases["connect"].Count*20 >= d.Ended()
+	for _, p := range d.PhasesInOrder() {
+		if verbose || connecting && p.OfConnecting {
+			fmt.Fprintf(b, "  %-16s p50 %-7s p99 %-7s of %d requests\n", "  "+p.Name, Milliseconds(p.P50),
+				Milliseconds(p.P99), p.Count)
 		}
 	}
 }

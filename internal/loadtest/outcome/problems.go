@@ -2,56 +2,88 @@ package outcome
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
-	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// problems shows what makes the result worse: lost workers, crossed thresholds.
-func (e *Ending) problems(b *strings.Builder) {
-	var lines []string
+// Problems returns what makes a result worse, apart from the reason for its verdict, as lines for all views: lost
+// workers, crossed limits, and responses that are only redirects.
+func Problems(d *results.Document) (lines []string) {
 	add := func(format string, args ...any) { lines = append(lines, results.OneLine(fmt.Sprintf(format, args...))) }
-	if e.Result.Extended > 0 {
-		add("the deadline was extended by %v", e.Result.Extended)
-	}
-	for _, l := range e.Result.Lost {
-		worker, next := l.Worker, l.Next+" took over"
-		if l.Next == "" {
-			next = "no other worker took over: what was left of its load was not sent"
+	if d.Live != nil {
+		for _, loss := range d.Live.Losses {
+			add("%s", loss)
 		}
-		if l.Stream.Datacenter != LocalDatacenter {
-			worker += " in " + l.Stream.Datacenter
-		}
-		add("worker %s was lost at %s%s; %s; %s", worker,
-			clock(l.At).Format("15:04:05"), because(l.Why), e.uncounted(l), next)
 	}
-	for _, o := range e.Result.Clocks {
-		add("%v; the measurements are corrected for that", o)
+	if d.Extended > 0 {
+		add("the deadline was extended by %v", results.Duration(d.Extended))
 	}
-	_, reason := e.verdict()
-	if why := e.noSuccess(); why != "" && why != reason && e.Result.State.Terminal() {
-		add("%s", why)
+	for i := range d.Lost {
+		add("%s", lossText(d, &d.Lost[i]))
 	}
-	for i := range e.Thresholds {
-		if t := &e.Thresholds[i]; t.Crossed && t.Meaning != "" && explain(t) != reason {
+	for _, c := range d.Clocks {
+		add("%v; the measurements are corrected for that", c)
+	}
+	m := d.AsMeasured()
+	switch {
+	case d.Live != nil, strings.HasPrefix(d.Reason, noneSucceeded):
+	case d.OK == 0 && d.Planned > 0:
+		add(noneSucceeded)
+	case m.OK == 0 && m.Errors() > 0:
+		add(noneSucceeded + " after the warm-up")
+	}
+	if ok := results.CausesOf(m.Causes, "ok"); len(ok) > 0 && !slices.ContainsFunc(ok, isNoRedirect) {
+		add("all successful responses were redirects (%s), which were not followed", ok[0].Cause)
+	}
+	for i := range d.Thresholds {
+		t := &d.Thresholds[i]
+		isReason := d.Live == nil && strings.HasPrefix(d.Reason, t.Meaning+" ("+t.Name+" ")
+		if t.Crossed && t.Meaning != "" && !isReason {
 			add("%s", explain(t))
 		}
 	}
-	if len(lines) > 0 {
-		fmt.Fprintf(b, "\n  %s\n", strings.Join(lines, "\n  "))
+	return lines
+}
+
+func isNoRedirect(c results.Cause) bool { return c.Status/100 != 3 || c.Status == 304 }
+
+// lossText describes a lost worker, and what it has sent without being counted. The gate knows that in arrivals.
+func lossText(d *results.Document, l *results.Lost) string {
+	worker, next, unit := l.Worker, l.Next+" took over", "requests"
+	if l.Next == "" {
+		next = "no other worker took over: what was left of its load was not sent"
 	}
+	if l.Datacenter != LocalDatacenter {
+		worker += " in " + l.Datacenter
+	}
+	iterates := func(w results.Workflow) bool { return w.Name == l.Workflow && w.Iterations != nil }
+	if slices.ContainsFunc(d.Workflows, iterates) {
+		unit = "iterations"
+	}
+	uncounted := fmt.Sprintf("it may have sent up to %d more %s than are counted", l.AtMost, unit)
+	switch {
+	case l.Answered && l.Refused == 0:
+		uncounted = "all that it sent is counted"
+	case l.Answered:
+		uncounted = fmt.Sprintf("it sent %d more %s than are counted", l.Refused, unit)
+	case l.Uncounted:
+		uncounted = "it may have sent more requests than are counted, without a limit: users have no rate"
+	}
+	return fmt.Sprintf("worker %s was lost at %s%s; %s; %s", worker, l.Time(time.TimeOnly), because(l.Why), uncounted,
+		next)
 }
 
 // internals shows details that explain the figures to readers who know the system.
-func (e *Ending) internals(b *strings.Builder) {
-	r := e.Result
-	fmt.Fprintf(b, "\n  revision %d, quantiles ±1 %% of %.1f %% of the windows\n", r.Revision,
-		100*r.Books.Share.Fraction())
-	fmt.Fprintf(b, "  not in the live view: %d requests; late entries: %d\n", e.unwindowed(), r.LateEntries)
-	for _, l := range r.Lost {
-		fmt.Fprintf(b, "  %s: shard %d, attempt %d, counted through entry %d\n", results.OneLine(l.Worker),
-			l.Stream.Shard, l.Stream.Attempt, l.Last)
+func internals(b *strings.Builder, d *results.Document) {
+	fmt.Fprintf(b, "\n  revision %d, quantiles ±1 %% of %.1f %% of the windows\n", d.Revision, 100*d.Coverage)
+	fmt.Fprintf(b, "  not in the live view: %d requests; late entries: %d\n", d.Unwindowed, d.Late)
+	for i := range d.Lost {
+		l := &d.Lost[i]
+		fmt.Fprintf(b, "  %s: shard %d, attempt %d, counted through entry %d\n", results.OneLine(l.Worker), l.Shard,
+			l.Attempt, l.LastApplied)
 	}
 }
 
@@ -61,21 +93,4 @@ func because(why string) string {
 		return ""
 	}
 	return ": " + results.OneLine(why)
-}
-
-// uncounted describes what a lost worker sent without being counted. The gate knows that in arrivals.
-func (e *Ending) uncounted(l protocol.LostStream) string {
-	unit := "requests"
-	if _, has := iterationsOf(e.Result, l.Stream.Workflow); has {
-		unit = "iterations"
-	}
-	switch {
-	case l.Answered && l.Refused.Sent() == 0:
-		return "all that it sent is counted"
-	case l.Answered:
-		return fmt.Sprintf("it sent %d more %s than are counted", l.Refused.Sent(), unit)
-	case l.Uncounted:
-		return "it may have sent more requests than are counted, without a limit: users have no rate"
-	}
-	return fmt.Sprintf("it may have sent up to %d more %s than are counted", l.AtMost, unit)
 }

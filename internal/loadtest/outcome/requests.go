@@ -2,13 +2,14 @@ package outcome
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // sumOf returns the totals of a whole job in requests. For a workflow with iterations, it counts the requests that the
-// iterations have sent. An iteration that did not start counts as one request, because its real number is unknown.
+// iterations have sent, and the first request of each iteration that did not start: see laterSteps.
 func sumOf(r *protocol.JobResult) stats.Line {
 	sum := r.Books.Sum
 	if r.HasIterations() {
@@ -16,6 +17,64 @@ func sumOf(r *protocol.JobResult) stats.Line {
 		sum.Planned = sum.Applied.Planned() + sum.WorkerLost + sum.NotRun + sum.Unknown + sum.Missing
 	}
 	return sum
+}
+
+// laterSteps returns what the iterations of a workflow that did not start would have sent after their first requests.
+// arrivals and causes count iterations.
+func (e *Ending) laterSteps(w *protocol.WorkflowResult, arrivals stats.Counts, causes stats.Causes) stats.Requests {
+	n := e.stepsOf(w) - 1
+	more := stats.Requests{Counts: stats.Counts{NoResources: n * arrivals.NoResources}}
+	for reason, count := range arrivals.NotSent {
+		more.Counts.NotSent[reason] = n * count
+	}
+	for _, c := range causes {
+		if c.Outcome == stats.NotSent && n > 0 {
+			c.Count *= n
+			more.Causes = append(more.Causes, c)
+		}
+	}
+	return more
+}
+
+// stepsOf returns for how many requests an arrival of a workflow stands. A function has the steps that it has shown.
+func (e *Ending) stepsOf(w *protocol.WorkflowResult) uint64 {
+	if e.Course != nil && len(e.Course.Steps(w.Workflow)) > 0 {
+		return uint64(len(e.Course.Steps(w.Workflow)))
+	}
+	return uint64(max(len(w.Steps), 1))
+}
+
+// plus returns the sum of the counts and of the causes of some requests.
+func plus(counts stats.Counts, causes stats.Causes, more stats.Requests) (stats.Counts, stats.Causes) {
+	counts, _ = counts.Add(more.Counts) // The plan bounds the sum.
+	causes = slices.Clone(causes)
+	causes.Merge(more.Causes)
+	return counts, causes
+}
+
+// sumWithAllSteps is like sumOf, but an iteration that did not start counts with all its steps.
+func (e *Ending) sumWithAllSteps() (sum stats.Line, causes stats.Causes) {
+	r, whole := e.Result, cmp.Or(e.cut.whole, e).Result
+	sum, causes = sumOf(r), r.InRequests().Causes
+	if !r.HasIterations() {
+		sum.Planned = r.Planned
+	}
+	for _, w := range workflowsOf(r, "") {
+		more, n := e.laterSteps(w, w.Totals, w.Causes), e.stepsOf(w)-1
+		sum.Applied, causes = plus(sum.Applied, causes, more)
+		sum.Planned += more.Counts.Planned()
+		for i := range whole.Books.Lines {
+			if l := &whole.Books.Lines[i]; l.Workflow == w.Workflow {
+				sum.WorkerLost, sum.NotRun = sum.WorkerLost+n*l.WorkerLost, sum.NotRun+n*l.NotRun
+				sum.Planned += n * (l.WorkerLost + l.NotRun + l.Unknown + l.Missing)
+			}
+		}
+	}
+	if !r.State.Terminal() && e.Status.Requests != nil { // Without a result, only the status has the rest of the plan.
+		inWarmUp := less(sumOf(whole).Applied.Planned(), sumOf(r).Applied.Planned())
+		sum.Planned = less(e.Status.PlannedRequests, inWarmUp)
+	}
+	return sum, causes
 }
 
 // workflowsOf returns the result of a workflow, if it has one; "" stands for all workflows.

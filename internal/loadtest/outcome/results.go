@@ -38,16 +38,17 @@ func (e *Ending) Document() *results.Document {
 
 // totals returns the document without its exit code and its measured part.
 func (e *Ending) totals() *results.Document {
-	r, sum, requests := e.Result, sumOf(e.Result), e.Result.InRequests()
+	r, requests := e.Result, e.Result.InRequests()
+	sum, causes := e.sumWithAllSteps()
 	d := &results.Document{
 		Version: results.Version, Windtunnel: e.Windtunnel, Plan: e.changedPlan(), WarmUpMS: ms(e.WarmUp),
-		Changes: changesOf(e.Status.Changes), Paused: Paused(e.Status),
+		Changes: changesOf(e.Status.Changes), WaitedMS: ms(e.Status.Waited),
 		Job: r.Job, Name: r.Name, State: r.State.String(), Message: r.Message, Revision: r.Revision,
-		Complete: r.State.Terminal() && r.Books.Balanced(), Planned: r.Planned,
+		Complete: r.State.Terminal() && r.Books.Balanced(), Planned: sum.Planned,
 		Requests: sum.Applied.Sent(), OK: sum.Applied.OK, Failed: sum.Applied.Failed, Unknown: sum.Applied.Unknown,
 		Interrupted: sum.Applied.Interrupted, Traffic: trafficOf(&sum.Applied), Iterations: e.iterations(""),
 		NotSent: reasons(sum.NotSentByReason()), Followed: sum.Applied.Followed, Resent: sum.Applied.Resent,
-		Causes: causesOf(requests.Causes, sum.Applied), ElapsedMS: ms(r.Elapsed), Extended: ms(r.Extended),
+		Causes: causesOf(causes, sum.Applied), ElapsedMS: ms(r.Elapsed), Extended: ms(r.Extended),
 		Duplicates: r.Duplicates, Conflicts: r.Conflicts, Incident: r.Incident,
 		Latency: latencyOf(&requests), Service: quantilesOf(&requests.Measures.Service),
 		SendLag: quantilesOf(&requests.Measures.SendLag), Phases: phasesOf(requests.Measures.Phases),
@@ -55,9 +56,6 @@ func (e *Ending) totals() *results.Document {
 		Unwindowed: e.unwindowed(), Late: r.LateEntries,
 		Lost: []results.Lost{}, Workflows: []results.Workflow{},
 		Thresholds: append([]results.Threshold{}, e.Thresholds...), HighestRate: e.Highest,
-	}
-	if r.HasIterations() {
-		d.Planned = sum.Planned
 	}
 	if !e.Started.IsZero() {
 		d.Started = new(e.Started.UTC().Truncate(time.Millisecond))
@@ -69,6 +67,9 @@ func (e *Ending) totals() *results.Document {
 			d.Rate = e.Course.Rate()
 		}
 		d.Latency.Intervals = e.intervals("")
+		if all := d.Iterations; all != nil {
+			all.Rate = perSecond(all.Started(), e.Course.IterationSpan(e.cut.warmUp))
+		}
 	}
 	for i := range r.Books.Lines {
 		d.Reconciliation = append(d.Reconciliation, lineOf(&r.Books.Lines[i]))
@@ -79,7 +80,7 @@ func (e *Ending) totals() *results.Document {
 	}
 	for _, l := range r.Lost {
 		d.Lost = append(d.Lost, results.Lost{
-			Worker: l.Worker, At: clock(l.At).Format(time.RFC3339Nano), Why: l.Why, Next: l.Next,
+			Worker: l.Worker, At: time.Unix(0, l.At).UTC().Format(time.RFC3339Nano), Why: l.Why, Next: l.Next,
 			Datacenter: l.Stream.Datacenter, Workflow: l.Stream.Workflow,
 			Shard: l.Stream.Shard, Attempt: l.Stream.Attempt, LastApplied: l.Last,
 			Applied: l.Applied.Sent(), Answered: l.Answered, Refused: l.Refused.Sent(), AtMost: l.AtMost,
@@ -97,7 +98,7 @@ func (e *Ending) addWorkflows(d *results.Document) {
 	}
 	for _, end := range e.ends() {
 		result := cmp.Or(e.resultOf(end.Name), &protocol.WorkflowResult{})
-		w := workflowOf(end, result)
+		w := e.workflowOf(end, result)
 		if len(w.Steps) == 0 {
 			w.Steps = stepsSoFar(end.Name, soFar)
 		}
@@ -238,15 +239,17 @@ func loadText(p load.Plan) string {
 }
 
 // workflowOf returns a workflow's part of the result.
-func workflowOf(end workflowState, w *protocol.WorkflowResult) results.Workflow {
+func (e *Ending) workflowOf(end workflowState, w *protocol.WorkflowResult) results.Workflow {
 	out := results.Workflow{Name: end.Name, State: end.State, Message: end.Message, Datacenters: []results.Datacenter{}}
 	requests := w.InRequests()
-	out.Revision, out.Counts = w.Revision, countsOf(requests.Counts, requests.Causes)
+	out.Revision = w.Revision
+	out.Counts = countsOf(plus(requests.Counts, requests.Causes, e.laterSteps(w, w.Totals, w.Causes)))
 	out.Latency = latencyOf(&requests)
 	out.P99, out.Phases = out.Latency.P99, phasesOf(requests.Measures.Phases)
 	out.Steps = stepsOf(w.Steps)
 	for _, dc := range w.Datacenters {
 		counts, causes := w.RequestsIn(dc.Datacenter)
+		counts, causes = plus(counts, causes, e.laterSteps(w, dc.Totals, w.CausesIn(dc.Datacenter)))
 		out.Datacenters = append(out.Datacenters, results.Datacenter{
 			Name: dc.Datacenter, State: dc.State.String(), Whole: dc.Whole, Counts: countsOf(counts, causes),
 			Error: dc.Error,

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
@@ -33,20 +33,63 @@ func stateBecause(state fmt.Stringer, message string) string {
 	return because(strings.TrimPrefix(message, strings.ToLower(state.String())+": "))
 }
 
-// Status returns the state of a job as a few lines of text.
-func Status(s protocol.JobStatus) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n", State(s))
-	if s.Waited >= time.Second && s.MaxWait > 0 {
-		fmt.Fprintf(&b, "  waited %.1fs in the queue, at most %v\n", s.Waited.Seconds(), s.MaxWait)
+// WithStatus returns the result so far with the state and the counts of a newer status. A job that has ended is shown
+// as completing: without its final accounting, it would be judged as incomplete.
+func WithStatus(r protocol.JobResult, status protocol.JobStatus) *protocol.JobResult {
+	r.Job, r.State, r.Message = status.Job, status.State, status.Message
+	if r.State.Terminal() {
+		r.State = protocol.JobCompleting
 	}
-	fmt.Fprintf(&b, "  %.1fs of at most %v, %s requests sent: %s\n", (s.Elapsed - s.Waited).Seconds(), s.Deadline,
-		Sent(s), Problems(s))
+	r.Planned, r.Elapsed, r.Measured = status.Planned, status.Elapsed, status.Measured
+	r.Causes, r.Books.Sum.Planned, r.Books.Sum.Applied = status.Causes, status.Planned, status.Totals
+	if status.Requests != nil {
+		requests := stats.Requests{Counts: status.Requests.Counts, Causes: status.Requests.Causes}
+		if r.Requests != nil {
+			requests.Measures = r.Requests.Measures
+		}
+		r.Requests = &requests
+	}
+	return &r
+}
+
+// LiveDocument is Document for a job that has no result yet, and so no verdict.
+func (e *Ending) LiveDocument() *results.Document {
+	d, s := e.Document(), &e.Status
+	counts, _, _ := s.InRequests()
+	d.Live = &results.Live{
+		Paused: Paused(*s), Place: s.Place, InFlight: less(counts.Started, counts.Sent()),
+		Losses: slices.Clone(s.Degraded),
+	}
+	d.Redact()
+	return d
+}
+
+// Status returns the state of a job as a few lines of text, with the figures and the verdict of its document.
+func Status(s protocol.JobStatus, whole *results.Document) string {
+	var b strings.Builder
+	d := whole.AsMeasured()
+	fmt.Fprintf(&b, "%s\n", State(s))
+	if d.Queued() > 0 && s.MaxWait > 0 {
+		fmt.Fprintf(&b, "  waited %.1fs in the queue, at most %v\n", d.Queued().Seconds(), s.MaxWait)
+	}
+	sent := sentText(d.Requests, d.Planned, d.Live != nil && s.Requests != nil) + " requests sent"
+	if d.Live != nil && d.Live.InFlight > 0 {
+		sent += fmt.Sprintf(", and %d in flight", d.Live.InFlight)
+	}
+	fmt.Fprintf(&b, "  %.1fs of at most %v, %s: %s\n", d.Ran().Seconds(), s.Deadline, sent,
+		errorsText(d.Failed, d.Unknown, results.Sum(d.NotSent), d.Causes))
+	timesLine(&b, "response time", &d.Latency)
+	for _, note := range whole.MeasuredNotes() {
+		fmt.Fprintf(&b, "  %s\n", note)
+	}
 	for _, w := range s.Workflows {
 		fmt.Fprintf(&b, "  %s\n", Workflow(w))
 	}
 	for _, text := range append(ChangeLines(s.Changes), s.Degraded...) {
 		fmt.Fprintf(&b, "  %s\n", results.OneLine(text))
+	}
+	if d.Live == nil {
+		b.WriteString(VerdictLine(d))
 	}
 	return b.String()
 }
@@ -54,42 +97,53 @@ func Status(s protocol.JobStatus) string {
 // Sent returns how many requests of a job were sent so far: "20 of 100".
 func Sent(s protocol.JobStatus) string {
 	counts, _, planned := s.InRequests()
-	text := fmt.Sprint(max(counts.Started, counts.Sent())) // the ledgers of early releases lack Started
+	// The ledgers of early releases lack Started.
+	return sentText(max(counts.Started, counts.Sent()), planned, s.Requests != nil)
+}
+
+// sentText returns "20 of 100". The plan of iterations is only an upper bound, because a failing step ends them.
+func sentText(sent, planned uint64, isUpperBound bool) string {
 	switch {
 	case planned == 0: // as in a closed model
-		return text
-	case s.Requests != nil: // A failing step ends its iteration, so planned is only an upper bound.
-		return fmt.Sprintf("%s of up to %d", text, planned)
+		return fmt.Sprint(sent)
+	case isUpperBound:
+		return fmt.Sprintf("%d of up to %d", sent, planned)
 	}
-	return fmt.Sprintf("%s of %d", text, planned)
+	return fmt.Sprintf("%d of %d", sent, planned)
 }
 
-// Problems returns how many requests of a job have not succeeded so far, and why.
-func Problems(s protocol.JobStatus) string {
+// Errors returns how many requests of a job have not succeeded so far, and why.
+func Errors(s protocol.JobStatus) string {
 	counts, causes, _ := s.InRequests()
-	text := fmt.Sprintf("%d failed", counts.Failed)
-	if counts.Unknown > 0 {
-		text += fmt.Sprintf(", %d without a response", counts.Unknown)
-	}
-	if n := counts.NotSentTotal(); n > 0 {
-		text += fmt.Sprintf(", %d not sent", n)
-	}
-	if causes := causesText(causes, counts); causes != "" {
-		text += ": " + causes
-	}
-	return text
+	return errorsText(counts.Failed, counts.Unknown, counts.NotSentTotal(), causesOf(causes, counts))
 }
 
-// StatusJSON returns the state of a job as JSON.
-func StatusJSON(s protocol.JobStatus) ([]byte, error) {
-	counts, causes, planned := s.InRequests()
+func errorsText(failed, unknown, notSent uint64, causes []results.Cause) string {
+	text := fmt.Sprintf("%d failed", failed)
+	if unknown > 0 {
+		text += fmt.Sprintf(", %d without a response", unknown)
+	}
+	if notSent > 0 {
+		text += fmt.Sprintf(", %d not sent", notSent)
+	}
+	return text + because(causesText(causes))
+}
+
+// StatusJSON is like Status, as JSON. Fields of results.json mean the same here.
+func StatusJSON(s protocol.JobStatus, of *results.Document) ([]byte, error) {
 	d := statusDocument{
-		Job: s.Job, State: s.State.String(), Message: s.Message, Place: s.Place, Planned: planned,
-		Requests: counts.Sent(), OK: counts.OK, Failed: counts.Failed, Unknown: counts.Unknown,
-		Interrupted: counts.Interrupted, NotSent: reasons(counts.NotSentByReason()), Causes: causesOf(causes, counts),
+		Job: s.Job, State: s.State.String(), Message: s.Message, Place: s.Place, Planned: of.Planned,
+		Requests: of.Requests, OK: of.OK, Failed: of.Failed, Unknown: of.Unknown, Interrupted: of.Interrupted,
+		NotSent: of.NotSent, Causes: of.Causes, Verdict: of.Verdict(),
 		ElapsedMS: ms(s.Elapsed), DeadlineMS: ms(s.Deadline), WaitedMS: ms(s.Waited), MaxWaitMS: ms(s.MaxWait),
 		Level: s.Level.String(), Workflows: statesOf(s), Lost: append([]string{}, s.Degraded...),
 		Changes: changesOf(s.Changes),
+	}
+	if m := of.Measured; m != nil {
+		d.Measured = &measuredStatus{m.Planned, m.Requests, m.OK, m.Failed, m.Unknown, m.Latency}
+	}
+	if d.Verdict != "" {
+		d.ExitCode, d.Reason = &of.ExitCode, of.Reason
 	}
 	text, err := json.MarshalIndent(d, "", "  ")
 	return append(text, '\n'), err
@@ -116,6 +170,20 @@ type statusDocument struct {
 	Workflows   []workflowState   `json:"workflows"`
 	Lost        []string          `json:"lost"` // descriptions
 	Changes     []results.Change  `json:"changes,omitempty"`
+	Measured    *measuredStatus   `json:"measured,omitempty"`
+	Verdict     string            `json:"verdict,omitempty"` // missing until the job has a result, like the next two
+	ExitCode    *int              `json:"exit_code,omitempty"`
+	Reason      string            `json:"reason,omitempty"`
+}
+
+// measuredStatus is the part of results.Measured that is also known of a running job.
+type measuredStatus struct {
+	Planned  uint64            `json:"planned"`
+	Requests uint64            `json:"requests"`
+	OK       uint64            `json:"ok"`
+	Failed   uint64            `json:"failed"`
+	Unknown  uint64            `json:"unknown"`
+	Latency  results.Quantiles `json:"latency_from_plan"`
 }
 
 // workflowState is the state of a workflow, and its reason.

@@ -17,7 +17,7 @@ func TestStatusJSONHasEveryFieldOfAStatus(t *testing.T) {
 	internal := []string{
 		"Measured", "LedgerFailing", "Version", "Context", "Criteria", "Incident", "Interim", "StandsBy",
 	}
-	none, err := StatusJSON(protocol.JobStatus{})
+	none, err := statusJSON(protocol.JobStatus{})
 	require.NoError(t, err)
 	status := reflect.TypeFor[protocol.JobStatus]()
 	for i := range status.NumField() {
@@ -46,7 +46,7 @@ func TestStatusJSONHasEveryFieldOfAStatus(t *testing.T) {
 		if changed.Causes != nil {
 			changed.Causes[0].Count = 1
 		}
-		text, err := StatusJSON(changed)
+		text, err := statusJSON(changed)
 		require.NoError(t, err)
 		name := status.Field(i).Name
 		if slices.Contains(internal, name) {

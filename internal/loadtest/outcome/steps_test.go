@@ -101,7 +101,7 @@ func TestNamesMakeNoLinesOfTheirOwn(t *testing.T) {
 		e.Status.Message, e.Status.Degraded = name, []string{name}
 		e.Status.Workflows = []protocol.WorkflowStatus{{Name: name, Message: name}, {Name: name + "2", Message: name}}
 		d := e.Document()
-		text := e.printed(true) + Status(e.Status) + Failures(d, d.Failures)
+		text := e.printed(true) + Status(e.Status, d) + Failures(d, d.Failures)
 		require.Contains(t, text, "error::b")
 		require.NotRegexp(t, `(^|[\r\n])\s*::`, text)
 	}

@@ -25,6 +25,7 @@ const (
 // Judge compares the result with the job's thresholds.
 func (e *Ending) Judge(t threshold.Set) {
 	r := e.Result
+	e.recognizeAbort(&t)
 	_, delay := e.judged(t.WarmUp)
 	e.Thresholds, e.limitsErrors = shares(r, t, max(delay.Quantile(0.99), userDelay(&r.Books.Sum))), t.Stated[failed]
 	for i := range e.Thresholds {
@@ -49,6 +50,9 @@ func (e *Ending) Judge(t threshold.Set) {
 		}
 		if t.WarmUp > 0 && judged.Unmeasured && !p.pooled {
 			judged.Seen += " after the warm-up"
+		}
+		if judged.Unmeasured && !judged.Undecided && !p.pooled && r.State == protocol.JobCancelled {
+			judged.Undecided, judged.Cause = true, causeEnded // Its requests may have been due later.
 		}
 		if t.WarmUp > 0 && !r.State.Terminal() {
 			judged = results.Threshold{

@@ -76,7 +76,7 @@ func TestALostWorkerHidesNoBrokenTarget(t *testing.T) {
 		require.Equal(t, want, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.printed(false))
 		if failing == 1 {
 			want := "\nfailed: no request succeeded, of those that were reported\n"
-			require.Equal(t, want, judgedBy(t, e).VerdictLine())
+			require.Equal(t, want, VerdictLine(judgedBy(t, e).Document()))
 		}
 	}
 }
@@ -155,7 +155,7 @@ func TestTheDefaultLimitsAllErrorsThatTheJobDoesNot(t *testing.T) {
 		require.NoError(t, err)
 		set.WarmUp = e.WarmUp
 		e.Judge(set.WithDefault([]string{"wf", "pay"}))
-		require.Equal(t, want, e.VerdictLine(), stated)
+		require.Equal(t, want, VerdictLine(e.Document()), stated)
 		require.Equal(t, stated != "error_rate <= 10%", strings.Contains(e.printed(false), "(the default; "), stated)
 	}
 }
@@ -184,7 +184,7 @@ func TestAWorkflowThatLacksAValueFailsTheTarget(t *testing.T) {
 		r.Books.Sum.NotRun, r.Planned = r.Books.Sum.NotRun+500, r.Planned+500
 	}
 	require.Equal(t, exitcode.Failed, judgeLoss(t, e, conditions(t, 0, "p95 < 1s").Conditions[0], 0.01))
-	require.Contains(t, e.VerdictLine(), "workflow cart did not start")
+	require.Contains(t, VerdictLine(e.Document()), "workflow cart did not start")
 	require.NotContains(t, e.printed(false), "lost")
 	r.Lost = []protocol.LostStream{{Worker: "w"}}
 	require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, conditions(t, 0, "p95 < 1s").Conditions[0], 0.01))

@@ -42,7 +42,11 @@ func (a absence) share() float64 { return float64(a.lost) / float64(max(a.planne
 
 // String returns the lost and the planned time.
 func (a absence) String() string {
-	return fmt.Sprintf("%.1f of %.0f user-seconds", float64(a.lost)/1000, float64(a.planned)/1000)
+	return userSeconds(float64(a.lost)/1000, float64(a.planned)/1000)
+}
+
+func userSeconds(lost, planned float64) string {
+	return fmt.Sprintf("%.1f of %.0f user-seconds", lost, planned)
 }
 
 // requests returns how many requests the absent users would have sent, at the pace of the users who have sent some.

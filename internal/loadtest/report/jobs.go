@@ -1,28 +1,48 @@
 package report
 
 import (
+	"cmp"
+	"fmt"
 	"io"
 	"strconv"
-	"time"
 
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // Job is a row in a list of jobs.
 type Job struct {
-	ID, Name, State string
-	Client          string // who submitted the job; "" without certificates
-	Place           uint32 // position in the queue; 0 if the job does not wait
-	Message         string // why the job waits, or why it ended
-	Elapsed         time.Duration
-	Planned         uint64
-	Requests        uint64
-	Errors          uint64
-	P50, P99        *float64 // response times in milliseconds; nil if nothing was measured
+	ID, Name string
+	Client   string // who submitted the job; "" without certificates
+	State    protocol.JobState
+	Place    uint32            // position in the queue; 0 if the job does not wait
+	Message  string            // why the job waits, or why it ended
+	Headline *results.Headline // nil if it is not known yet
 }
 
-// Running reports whether the job can still change.
-func (j Job) Running() bool { return running(j.State) }
+// Badge returns the job's verdict, or its state until it has one.
+func (j Job) Badge() badge {
+	h := cmp.Or(j.Headline, &results.Headline{})
+	switch state := h.State(j.State.String()); {
+	case h.Verdict != "":
+		return verdictBadge(h.Verdict)
+	case j.Place > 0:
+		return badge{"", fmt.Sprintf("%s, place %d in the queue", state, j.Place)}
+	case h.Paused || h.HasLost:
+		return badge{"warn", state}
+	default:
+		return badge{"", state}
+	}
+}
+
+// Details explains Badge.
+func (j Job) Details() string {
+	if h := j.Headline; h != nil && h.Verdict != "" {
+		return j.State.String() + ": " + h.Reason
+	}
+	return redact.New().Hide(j.Message)
+}
 
 // Datacenter is a row in a list of datacenters.
 type Datacenter struct {
@@ -54,10 +74,10 @@ type List struct {
 	Keeps    bool // the gate keeps earlier results, and lists them at the path "results"
 }
 
-// WriteLiveJobs writes a list of jobs as a page that asks its server for updates, as WriteLive does. The page of a job
-// is at jobs/ID.
+// WriteLiveJobs writes a list of jobs as a page that asks its server for updates, as with Options.Updated. The page of
+// a job is at jobs/ID.
 func WriteLiveJobs(w io.Writer, l List) error {
-	return write(w, listOf(l), script+liveScript, connect)
+	return write(w, listOf(l), Options{Updated: true})
 }
 
 // WriteJobs writes the content of the list only.
@@ -67,7 +87,7 @@ func listOf(l List) *page {
 	p := &page{Document: &results.Document{Name: "Jobs"}, IsList: true, Jobs: l.Jobs, StandsBy: l.StandsBy,
 		Keeps: l.Keeps, Datacenters: l.Datacenters}
 	if l.StandsBy != "" {
-		p.Verdict = verdict{"run", "stands by"}
+		p.Badge = badge{"run", "stands by"}
 		return p
 	}
 	active, queued := 0, 0
@@ -75,13 +95,13 @@ func listOf(l List) *page {
 		switch {
 		case j.Place > 0:
 			queued++
-		case j.Running():
+		case !j.State.Terminal():
 			active++
 		}
 	}
-	p.Verdict = verdict{"run", strconv.Itoa(active) + " running"}
+	p.Badge = badge{"run", strconv.Itoa(active) + " running"}
 	if queued > 0 {
-		p.Verdict.Text += ", " + strconv.Itoa(queued) + " queued"
+		p.Badge.Text += ", " + strconv.Itoa(queued) + " queued"
 	}
 	return p
 }

@@ -5,16 +5,19 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
 func TestAListOfJobsCountsThoseThatWaitByThemselves(t *testing.T) {
 	var page strings.Builder
 	require.NoError(t, WriteJobs(&page, List{Jobs: []Job{
-		{ID: "j1", State: "RUNNING"}, {ID: "j2", State: "QUEUED", Place: 1}, {ID: "j3", State: "COMPLETED"},
+		{ID: "j1", State: protocol.JobRunning}, {ID: "j2", State: protocol.JobQueued, Place: 1},
+		{ID: "j3", State: protocol.JobCompleted},
 	}}))
 	require.Contains(t, page.String(), ">1 running, 1 queued<")
 	page.Reset()
-	require.NoError(t, WriteJobs(&page, List{Jobs: []Job{{ID: "j1", State: "RUNNING"}}}))
+	require.NoError(t, WriteJobs(&page, List{Jobs: []Job{{ID: "j1", State: protocol.JobRunning}}}))
 	require.Contains(t, page.String(), ">1 running<")
 }
 
@@ -28,7 +31,7 @@ func TestTheListOfAGateThatStandsBySaysWhoLeads(t *testing.T) {
 func TestAListSaysWhatDatacentersHaveAndWhyJobsWait(t *testing.T) {
 	var page strings.Builder
 	require.NoError(t, WriteJobs(&page, List{
-		Jobs: []Job{{ID: "j1", State: "QUEUED", Place: 1, Message: "waiting for <dc-b>"}},
+		Jobs: []Job{{ID: "j1", State: protocol.JobQueued, Place: 1, Message: "waiting for <dc-b>"}},
 		Datacenters: []Datacenter{
 			{Name: "dc-a", Manager: "m1:7410", Cores: 8, Free: 5},
 			{Name: "dc-b"}, {Name: "dc-c", Cores: 1, Leaving: true},

@@ -74,6 +74,7 @@ func running() *results.Document {
 		}
 	}
 	d.State, d.ElapsedMS, d.Thresholds, d.Lost, d.NotSent = "RUNNING", seconds*1000, nil, nil, nil
+	d.Live = &results.Live{}
 	d.Requests, d.OK, d.Failed, d.Unknown = 0, 0, 0, 0
 	for _, p := range s.Points {
 		d.Requests, d.OK, d.Failed, d.Unknown = d.Requests+*p.Sent, d.OK+p.OK, d.Failed+p.Failed, d.Unknown+p.Unknown
@@ -83,13 +84,13 @@ func running() *results.Document {
 }
 
 func jobs() report.List {
-	p50, p99 := 14.1, 402.0
 	return report.List{Jobs: []report.Job{
-		{ID: "j3pqm5vz", Name: "Checkout, spring release", State: "RUNNING", Elapsed: 75 * time.Second, Planned: 59742,
-			Requests: 30030, Errors: 437, P50: &p50, P99: &p99},
-		{ID: "j2dhpjq7", Name: "search", State: "QUEUED", Place: 1, Elapsed: 3 * time.Second, Planned: 1200},
-		{ID: "j1cx0w2m", Name: "nightly", State: "COMPLETED", Elapsed: 10 * time.Minute, Planned: 600_000,
-			Requests: 600_000, P50: &p50, P99: &p99},
+		{ID: "j3pqm5vz", Name: "Checkout, spring release", State: protocol.JobRunning,
+			Headline: new(running().Headline())},
+		{ID: "j2dhpjq7", Name: "search", State: protocol.JobQueued, Place: 1,
+			Headline: &results.Headline{Planned: 1200}},
+		{ID: "j1cx0w2m", Name: "nightly", State: protocol.JobCompleted,
+			Headline: new(sample().Headline())},
 	}}
 }
 

@@ -8,13 +8,11 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"maps"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
@@ -28,6 +26,8 @@ var (
 	script string
 	//go:embed assets/live.js
 	liveScript string
+	//go:embed assets/patch.js
+	patchScript string
 )
 
 var pages = template.Must(template.New("page").Funcs(template.FuncMap{
@@ -39,30 +39,25 @@ var pages = template.Must(template.New("page").Funcs(template.FuncMap{
 	"elapsed":      func(d time.Duration) string { return shortTime(d.Round(time.Second)) },
 	"percent":      func(share float64) string { return fmt.Sprintf("%.3g %%", 100*share) },
 	"minus":        func(a, b float64) float64 { return a - b },
-	"missing": func(n map[string]uint64) (sum uint64) {
-		for _, v := range n {
-			sum += v
-		}
-		return sum
-	},
+	"sum":          results.Sum,
 }).Parse(pageText + highestText))
 
 // page is what the template shows.
 type page struct {
 	*results.Document
-	Policy  string // the Content-Security-Policy: the browser may load nothing
-	Style   template.CSS
-	Script  template.JS
-	Updated bool // a server updates the page
-	Verdict verdict
-	Notes   []string // what the figures leave out
-	Tiles   []tile
-	Outcome []ending
-	Charts  []section
-	Points  string // the times of the charts' points
-	Ticks   []tick
-	WarmUp  float64 // the percentage of a chart's width that the warm-up covers
-	Live    bool    // the job is running
+	Policy string // the Content-Security-Policy: the browser may load nothing
+	Style  template.CSS
+	Script template.JS
+	Options
+	Badge    badge
+	Problems []string // see outcome.Problems
+	Notes    []string // what the figures leave out
+	Tiles    []tile
+	Outcomes []outcomeTable
+	Charts   []section
+	Points   string // the times of the charts' points
+	Ticks    []tick
+	WarmUp   float64 // the percentage of a chart's width that the warm-up covers
 
 	Times  []quantile           // of the response times
 	Limits []*results.Threshold // thresholds that the job states, and default ones that were crossed
@@ -79,23 +74,28 @@ type page struct {
 	Runs *runs // set if the page lists the results of earlier jobs
 }
 
-// Write writes a whole page.
-func Write(w io.Writer, d *results.Document) error { return write(w, pageOf(d), script, "") }
-
-// WriteLive writes a whole page that asks its server for updates: events named page at PATH/events, with what
-// WriteBody writes, until one is named ended.
-func WriteLive(w io.Writer, d *results.Document) error {
-	return write(w, pageOf(d), script+liveScript, connect)
+// Options say where a page is shown. The zero value is for a file.
+type Options struct {
+	// Updated makes the page ask its server for updates at PATH/update, which has what WriteBody writes, until a
+	// response has the header Windtunnel-Final.
+	Updated bool
+	OfGate  bool // the page is one folder below the list of a gate's jobs, and links to it
 }
 
-// connect lets a page ask its server for updates.
-const connect = "; connect-src 'self'"
+// Write writes a whole page for a file.
+func Write(w io.Writer, d *results.Document) error { return WriteWith(w, d, Options{}) }
 
-func write(w io.Writer, p *page, script, connectPolicy string) error {
+// WriteWith writes a whole page.
+func WriteWith(w io.Writer, d *results.Document, o Options) error { return write(w, pageOf(d), o) }
+
+func write(w io.Writer, p *page, o Options) error {
+	script, connect := script, ""
+	if o.Updated {
+		script, connect = script+patchScript+liveScript, "; connect-src 'self'"
+	}
 	hash := sha256.Sum256([]byte(script))
-	p.Policy = fmt.Sprintf("default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-%s'%s",
-		base64.StdEncoding.EncodeToString(hash[:]), connectPolicy)
-	p.Updated = connectPolicy != ""
+	p.Options, p.Policy = o, fmt.Sprintf("default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-%s'%s",
+		base64.StdEncoding.EncodeToString(hash[:]), connect)
 	p.Style, p.Script = template.CSS(style), template.JS(script) //nolint:gosec // both are files of this package
 	return pages.Execute(w, p)
 }
@@ -108,8 +108,8 @@ func WriteBody(w io.Writer, d *results.Document) error {
 func pageOf(whole *results.Document) *page {
 	d := whole.AsMeasured()
 	p := &page{
-		Document: d, Verdict: verdictOf(d), Tiles: tilesOf(d), Outcome: endingsOf(d), Charts: sectionsOf(d),
-		Live: running(d.State), Times: quantilesOf(d), Highest: highestOf(d), Notes: whole.MeasuredNotes(),
+		Document: d, Badge: badgeOf(d), Tiles: tilesOf(d), Outcomes: outcomesOf(d), Charts: sectionsOf(d),
+		Times: quantilesOf(d), Highest: highestOf(d), Notes: whole.MeasuredNotes(), Problems: outcome.Problems(whole),
 	}
 	for i := range d.Thresholds {
 		if t := &d.Thresholds[i]; t.Crossed || !t.IsMinor() {
@@ -144,59 +144,14 @@ func (p *page) Running() string {
 	return string(text)
 }
 
-// Explains reports whether the reason of the verdict already says what a threshold means.
-func (p *page) Explains(t results.Threshold) bool {
-	return !p.Live && strings.HasPrefix(p.Reason, t.Meaning+" ("+t.Name+" ")
-}
-
 // OldIterations explains a result that counts iterations as requests.
 func (p *page) OldIterations() string { return results.IterationsNote }
-
-// running reports whether a job can still change.
-func running(state string) bool {
-	switch state {
-	case "COMPLETED", "PARTIAL", "FAILED", "TIMEOUT", "CANCELLED":
-		return false
-	}
-	return true
-}
-
-// verdict is the result in a word. Without thresholds, it is only the state of the job.
-type verdict struct{ Class, Text string }
-
-func verdictOf(d *results.Document) verdict {
-	if running(d.State) && d.Paused {
-		return verdict{"warn", "paused"}
-	}
-	if running(d.State) {
-		return verdict{"run", strings.ToLower(d.State)}
-	}
-	v := verdictOfCode(d.ExitCode)
-	if d.UncheckedErrors > 0 {
-		return verdict{"warn", v.Text + " with errors"}
-	}
-	if v.Class == "good" && len(d.Thresholds) == 0 { // The job's thresholds are not known.
-		v.Text = strings.ToLower(d.State)
-	}
-	return v
-}
-
-func verdictOfCode(code int) verdict {
-	class := "bad"
-	switch code {
-	case exitcode.OK, exitcode.NotWritten:
-		class = "good"
-	case exitcode.Incomplete, exitcode.Cancelled, exitcode.Unreliable:
-		class = "warn"
-	}
-	return verdict{class, outcome.Verdict(code)}
-}
 
 // tile is one of the figures at the top.
 type tile struct{ Name, Value, Note, Class string }
 
 func tilesOf(d *results.Document) []tile {
-	bad, class := d.Failed+d.Unknown, ""
+	bad, class := d.Errors(), ""
 	if bad > 0 {
 		class = "bad"
 	}
@@ -205,7 +160,10 @@ func tilesOf(d *results.Document) []tile {
 		planned = fmt.Sprintf("of %s planned", grouped(d.Planned))
 	}
 	if d.Iterations != nil {
-		planned = fmt.Sprintf("in %s iterations", grouped(d.Iterations.OK+d.Iterations.Failed+d.Iterations.Unknown))
+		planned = fmt.Sprintf("in %s iterations", grouped(d.Iterations.Started()))
+	}
+	if d.Live != nil && d.Live.InFlight > 0 {
+		planned += ", " + grouped(d.Live.InFlight) + " more in flight"
 	}
 	out := []tile{{"Requests", grouped(d.Requests), planned, ""}}
 	if s := d.Series; s != nil && s.LengthMS > 0 {
@@ -219,7 +177,7 @@ func tilesOf(d *results.Document) []tile {
 		out = append(out, tile{"Throughput", number(d.Throughput) + "/s", "responses", ""})
 	}
 	return append(out,
-		tile{"Errors", share(bad, d.Requests-min(d.Requests, d.Interrupted)), grouped(bad) + " requests", class},
+		tile{"Errors", share(bad, d.Ended()), grouped(bad) + " requests", class},
 		tile{"p50", orDash(d.Latency.P50), "response time", ""},
 		tile{"p95", orDash(d.Latency.P95), "response time", ""},
 		tile{"p99", orDash(d.Latency.P99), "response time", ""},
@@ -261,57 +219,6 @@ func quantilesOf(d *results.Document) (out []quantile) {
 		out = append(out, row)
 	}
 	return out
-}
-
-// ending is one way in which requests ended, with its causes.
-type ending struct {
-	Name, Class string
-	Count       uint64
-	Of          uint64 // what Count is a share of, as in the summary; 0 if it is none
-	Causes      []results.Cause
-}
-
-func endingsOf(d *results.Document) (out []ending) {
-	notSent := ending{Name: "not sent", Class: "none"}
-	if d.Iterations == nil { // Iterations have no plan in requests.
-		notSent.Of = d.Planned
-	}
-	for _, name := range slices.Sorted(maps.Keys(d.NotSent)) {
-		n := d.NotSent[name]
-		notSent.Count += n
-		if n > 0 && name != "no_resources" { // the causes of no_resources are listed individually
-			notSent.Causes = append(notSent.Causes, results.Cause{Cause: reason(name), Count: n, Outcome: "not_sent"})
-		}
-	}
-	ended := d.OK + d.Failed + d.Unknown
-	for _, e := range []ending{
-		{"ok", "good", d.OK, ended, nil}, {"failed", "bad", d.Failed, ended, nil},
-		{"no response", "warn", d.Unknown, ended, nil}, {"interrupted", "none", d.Interrupted, 0, nil}, notSent,
-	} {
-		if e.Count == 0 {
-			continue
-		}
-		for _, c := range d.Causes {
-			name := map[string]string{"unknown": "no response", "not_sent": "not sent"}[c.Outcome]
-			if c.Count > 0 && (name == e.Name || c.Outcome == e.Name) {
-				e.Causes = append(e.Causes, c)
-			}
-		}
-		out = append(out, e)
-	}
-	return out
-}
-
-// reason describes in words why requests were not sent.
-func reason(name string) string {
-	if text, known := map[string]string{
-		"not_started": "too many requests were in flight already", "no_resources": "no files, ports or memory left",
-		"cancelled": "the job ended first", "cut_off": "the worker had lost its manager, or missed a change",
-		"worker_lost": "a worker was lost", "not_run": "the workflow never started",
-	}[name]; known {
-		return text
-	}
-	return strings.ReplaceAll(name, "_", " ")
 }
 
 // share returns n as a percentage of all.

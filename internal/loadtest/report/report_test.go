@@ -49,7 +49,7 @@ func TestAPageWithoutAVerdictSaysSo(t *testing.T) {
 func TestAPassWithErrorsIsNotGreen(t *testing.T) {
 	d := sample()
 	d.ExitCode, d.UncheckedErrors, d.Reason = exitcode.OK, 0.88, "88% of the requests failed"
-	require.Contains(t, written(t, d), `"badge warn">passed with errors<`)
+	require.Contains(t, written(t, d), `"badge warn">passed<`)
 	require.Contains(t, written(t, d), ">88% of the requests failed<")
 }
 
@@ -151,10 +151,9 @@ func TestChartsOfVeryShortJobs(t *testing.T) {
 // How many requests users send who wait for their answers is known at the end only, and so is the exit code.
 func TestPageOfARunningJobSaysWhatIsKnown(t *testing.T) {
 	d := sample()
-	d.State, d.Planned = "RUNNING", 0
+	d.State, d.Live, d.Planned = "RUNNING", &results.Live{}, 0
 	text := written(t, d)
 	require.NotContains(t, text, "of 0 planned")
-	require.NotContains(t, text, "<td>planned</td>")
 	require.NotContains(t, text, "Exit code")
 	require.Contains(t, written(t, sample()), "Exit code")
 }

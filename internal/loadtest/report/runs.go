@@ -20,8 +20,11 @@ type runs struct {
 
 type run struct {
 	protocol.KeptResult
-	Verdict verdict
+	Badge badge
 }
+
+// Ended is results.Document.Ended.
+func (r run) Ended() uint64 { return r.Requests - min(r.Interrupted, r.Requests) }
 
 // At returns when the job was started.
 func (r run) At() string { return time.Unix(0, r.Started).UTC().Format("2006-01-02 15:04") }
@@ -37,16 +40,16 @@ func WriteRuns(w io.Writer, name string, kept []protocol.KeptResult) error {
 	p := &page{Document: &results.Document{Name: "Results"}, Runs: &runs{Name: name}}
 	for _, k := range kept {
 		if name == "" || k.Name == name {
-			p.Runs.Rows = append(p.Runs.Rows, run{k, verdictOfCode(int(k.Code))})
+			p.Runs.Rows = append(p.Runs.Rows, run{k, verdictBadge(results.VerdictOf(int(k.Code)))})
 		}
 	}
-	p.Verdict = verdict{"run", strconv.Itoa(len(p.Runs.Rows)) + " kept"}
+	p.Badge = badge{"run", strconv.Itoa(len(p.Runs.Rows)) + " kept"}
 	if name != "" {
 		p.Name = name
 		p.drawRuns(p.Runs.Rows[:min(len(p.Runs.Rows), maxDrawn)])
 	}
 	p.Runs.Rows = p.Runs.Rows[:min(len(p.Runs.Rows), maxRows)]
-	return write(w, p, script, "")
+	return write(w, p, Options{})
 }
 
 // drawRuns draws how response times and errors have developed. The newest run is on the right.
@@ -59,7 +62,7 @@ func (p *page) drawRuns(newest []run) {
 	for _, r := range slices.Backward(newest) {
 		times = append(times, r.At())
 		p50, p99 = append(p50, measured(r.P50)), append(p99, measured(r.P99))
-		errors = append(errors, 100*float64(r.Errors)/float64(max(r.Requests, 1)))
+		errors = append(errors, 100*float64(r.Errors)/float64(max(r.Ended(), 1)))
 	}
 	latency := chart{Title: "Response times", Lines: []line{
 		{Name: "p50", Class: "c1", values: p50}, {Name: "p99", Class: "c2", values: p99},
@@ -67,7 +70,7 @@ func (p *page) drawRuns(newest []run) {
 	latency.draw(float64(len(newest)), milliseconds())
 	percent := func(v float64) string { return number(v) + " %" }
 	failed := chart{Title: "Errors", Lines: []line{
-		{Name: "of all requests", Class: "e1", filled: true, values: errors},
+		{Name: "of the ended requests", Class: "e1", filled: true, values: errors},
 	}}
 	failed.draw(float64(len(newest)), unit{value: percent, tick: percent})
 	p.Charts, p.Points = []section{{"By run", []chart{latency, failed}}}, strings.Join(times, "|")

@@ -154,9 +154,7 @@ func grouped(n uint64) string {
 }
 
 // duration returns a number of milliseconds with two or three digits.
-func duration(ms float64) string {
-	return outcome.Duration(time.Duration(ms * float64(time.Millisecond)))
-}
+func duration(ms float64) string { return outcome.Milliseconds(&ms) }
 
 // orDash returns a number of milliseconds as a duration, or a dash if nothing was measured.
 func orDash(ms *float64) string {

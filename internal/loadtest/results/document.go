@@ -51,6 +51,7 @@ type Document struct {
 	Throughput float64     `json:"throughput,omitempty" jsonschema:"responses per second, while load was due"`
 	Rate       float64     `json:"rate,omitempty" jsonschema:"requests sent per second, while load was due"`
 	ElapsedMS  float64     `json:"elapsed_ms" jsonschema:"since the job was accepted"`
+	WaitedMS   float64     `json:"waited_ms,omitempty" jsonschema:"the part of elapsed_ms in the queue"`
 	Extended   float64     `json:"extended_ms" jsonschema:"by how much the deadline was extended"`
 
 	Latency Quantiles `json:"latency_from_plan" jsonschema:"response time, including the wait to be sent"`
@@ -76,7 +77,7 @@ type Document struct {
 
 	Incident *incident.Record `json:"incident,omitempty" jsonschema:"for windtunnel sim --incident"`
 
-	Paused bool `json:"-"` // at the moment: for live pages
+	Live *Live `json:"-"` // nil unless the job has no result yet, and the document is for a view of it
 
 	Series *series.Series `json:"series,omitempty" jsonschema:"the course of the job, in points of a second or longer"`
 }
@@ -104,6 +105,7 @@ type Iterations struct {
 	Unknown     uint64            `json:"unknown" jsonschema:"ended by a request without a response"`
 	Interrupted uint64            `json:"interrupted,omitempty" jsonschema:"under way when the load was stopped"`
 	NotSent     map[string]uint64 `json:"not_sent" jsonschema:"without a request, by reason"`
+	Rate        float64           `json:"rate,omitempty" jsonschema:"started per second; only of the whole job"`
 	Duration    Quantiles         `json:"duration" jsonschema:"with pauses, from the planned start"`
 
 	WithoutPauses Quantiles `json:"duration_without_pauses"`
@@ -166,6 +168,14 @@ type Line struct {
 	UserSecondsStalled float64 `json:"user_seconds_stalled,omitempty" jsonschema:"their worker stood still"`
 }
 
+// Accounting returns the sum of the reconciliation. It is zero for a job that never started.
+func (d *Document) Accounting() Line {
+	if len(d.Reconciliation) == 0 {
+		return Line{}
+	}
+	return d.Reconciliation[len(d.Reconciliation)-1]
+}
+
 // Lost is a worker that was lost.
 type Lost struct {
 	Worker      string `json:"worker"`
@@ -182,6 +192,15 @@ type Lost struct {
 	Refused     uint64 `json:"refused" jsonschema:"those that are not counted"`
 	AtMost      uint64 `json:"missing_at_most"`
 	Uncounted   bool   `json:"no_limit,omitempty" jsonschema:"missing_at_most is no limit, in a closed model"`
+}
+
+// Time returns when the worker was lost, in a layout of package time.
+func (l Lost) Time(layout string) string {
+	at, err := time.Parse(time.RFC3339Nano, l.At)
+	if err != nil {
+		return l.At
+	}
+	return at.Format(layout)
 }
 
 // Workflow is the result of one workflow.

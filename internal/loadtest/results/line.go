@@ -1,8 +1,10 @@
 package results
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -26,4 +28,17 @@ type Clock struct {
 	Worker     string  `json:"worker,omitempty" jsonschema:"missing for a gate that has continued the job"`
 	Datacenter string  `json:"datacenter,omitempty"`
 	AheadMS    float64 `json:"ahead_ms" jsonschema:"of the gate's clock; negative if it is behind"`
+}
+
+// String says how far the clock is off.
+func (c Clock) String() string {
+	ahead := Duration(c.AheadMS).Round(100 * time.Millisecond)
+	distance := ahead.String() + " ahead of"
+	if ahead < 0 {
+		distance = (-ahead).String() + " behind"
+	}
+	if c.Worker == "" {
+		return "after a failover or a suspension, the clock of the gate is " + distance + " the job's"
+	}
+	return fmt.Sprintf("the clock of worker %s in %s is %s the gate's", c.Worker, c.Datacenter, distance)
 }

@@ -13,6 +13,8 @@ type Measured struct {
 
 	Planned uint64 `json:"planned"`
 	Counts
+	Followed   uint64               `json:"followed,omitempty"`
+	Resent     uint64               `json:"resent,omitempty"`
 	Iterations *Iterations          `json:"iterations,omitempty"`
 	Throughput float64              `json:"throughput,omitempty"`
 	Rate       float64              `json:"rate,omitempty"`
@@ -27,6 +29,7 @@ type Measured struct {
 func MeasuredOf(d *Document) *Measured {
 	return &Measured{
 		Planned: d.Planned, Iterations: d.Iterations, Throughput: d.Throughput, Rate: d.Rate,
+		Followed: d.Followed, Resent: d.Resent,
 		Counts:  Counts{d.Requests, d.OK, d.Failed, d.Unknown, d.Interrupted, d.NotSent, d.Causes, d.Traffic},
 		Latency: d.Latency, Service: d.Service, SendLag: d.SendLag, Phases: d.Phases, Workflows: d.Workflows,
 	}
@@ -41,7 +44,7 @@ func (d *Document) AsMeasured() *Document {
 	}
 	v.Planned, v.Requests, v.OK, v.Failed, v.Unknown = m.Planned, m.Requests, m.OK, m.Failed, m.Unknown
 	v.Interrupted, v.NotSent, v.Causes, v.Iterations = m.Interrupted, m.NotSent, m.Causes, m.Iterations
-	v.Throughput, v.Rate, v.Workflows = m.Throughput, m.Rate, m.Workflows
+	v.Throughput, v.Rate, v.Workflows, v.Followed, v.Resent = m.Throughput, m.Rate, m.Workflows, m.Followed, m.Resent
 	v.Latency, v.Service, v.SendLag, v.Phases = m.Latency, m.Service, m.SendLag, m.Phases
 	return &v
 }

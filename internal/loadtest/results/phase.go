@@ -2,7 +2,8 @@ package results
 
 // Phase is a phase of requests, as tables show it.
 type Phase struct {
-	Name string
+	Name         string
+	OfConnecting bool // only a request that makes a connection has it
 	Quantiles
 }
 
@@ -26,7 +27,7 @@ func PhaseText(name string) string {
 func (d *Document) PhasesInOrder() (all []Phase) {
 	for _, p := range phaseNames {
 		if times, has := d.Phases[p.name]; has {
-			all = append(all, Phase{p.text, times})
+			all = append(all, Phase{p.text, p.name != "first_byte" && p.name != "transfer", times})
 		}
 	}
 	return all

@@ -43,6 +43,12 @@ func (d *Document) Redact() {
 	for i := range d.Plan {
 		d.Plan[i].URL = secrets.Hide(d.Plan[i].URL)
 	}
+	if d.Live != nil {
+		d.Live.Stale = secrets.Hide(d.Live.Stale)
+		for i, loss := range d.Live.Losses {
+			d.Live.Losses[i] = secrets.Hide(loss)
+		}
+	}
 	hideCauses(d.Causes)
 	hideWorkflows(d.Workflows)
 	if d.Measured != nil {

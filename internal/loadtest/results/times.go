@@ -2,9 +2,15 @@ package results
 
 import (
 	"math"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
+
+// Duration converts a time in milliseconds.
+func Duration(ms float64) time.Duration {
+	return time.Duration(math.Round(ms * float64(time.Millisecond)))
+}
 
 // TimeFigure is a figure of Quantiles, as a condition without a limit.
 type TimeFigure struct {

@@ -1,38 +1,44 @@
 package web
 
 import (
-	"bufio"
-	"context"
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/loadtest/report"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// A gate stops following a job whose page nobody sees. An open page is seen, however slow its reader is.
-func TestAPageIsSeenWhileABrowserShowsIt(t *testing.T) {
-	page := NewPage(List(func() report.List { return report.List{} }))
-	ended := make(chan struct{})
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		page.ServeHTTP(w, r)
-		close(ended)
-	}))
-	defer server.Close()
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, server.URL+"/events", http.NoBody)
-	require.NoError(t, err)
-	answer, err := server.Client().Do(request)
-	require.NoError(t, err)
-	defer answer.Body.Close()
-	line, err := bufio.NewReader(answer.Body).ReadString('\n')
-	require.NoError(t, err)
-	require.Equal(t, "event: page\n", line)
-	require.Zero(t, page.Unseen())
-	cancel()
-	<-ended
-	require.NotZero(t, page.Unseen())
+func get(handler http.Handler, path string) *httptest.ResponseRecorder {
+	response := httptest.NewRecorder()
+	handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, path, nil))
+	return response
+}
+
+func TestReadersShareUpdatesUntilTheLast(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		made := 0
+		page := NewPage(Result(func() *results.Document {
+			made++
+			return &results.Document{State: "RUNNING", Live: &results.Live{}}
+		}))
+		time.Sleep(time.Hour)
+		require.Equal(t, time.Hour, page.unseen())
+		go get(page, updatePath)
+		update := get(page, updatePath)
+		synctest.Wait()
+		require.Equal(t, 1, made)
+		require.Equal(t, updateInterval, page.unseen())
+		require.Contains(t, update.Body.String(), ">running<")
+		require.Empty(t, update.Header().Get(finalHeader))
+
+		go page.End(&results.Document{State: "COMPLETED"})
+		update = get(page, updatePath)
+		require.Zero(t, page.unseen(), "the result does not wait for the next second")
+		require.Contains(t, update.Body.String(), ">passed<")
+		require.NotEmpty(t, update.Header().Get(finalHeader))
+	})
 }

@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,7 +12,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/compare"
-	loadtest "github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
@@ -57,10 +57,15 @@ func (c *trueVerdict) End() error {
 		if err != nil {
 			// Findings are told apart by their words, so the exit code and the figure are also in words.
 			code := x.document.ExitCode
-			return fmt.Errorf("job %s has exit code %d, %s, but %w", x.job, code, loadtest.Verdict(code), err)
+			return fmt.Errorf("job %s has exit code %d, %s, but %w", x.job, code, codeInWords(code), err)
 		}
 	}
 	return nil
+}
+
+func codeInWords(code int) string {
+	words := map[int]string{exitcode.Incomplete: "incomplete", exitcode.Cancelled: "cancelled"}
+	return cmp.Or(words[code], results.VerdictOf(code))
 }
 
 func figureInWords(f generate.Figure) string {

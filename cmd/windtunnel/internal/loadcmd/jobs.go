@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
 	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/observe"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 )
 
@@ -123,27 +124,42 @@ func (StatusCommand) Help() string {
 func (s *StatusCommand) Run(c *commandIO) error {
 	s.findGate()
 	return s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
-		ask, encode := gateClient.Status, outcome.StatusJSON
-		if s.Incident {
-			ask, encode = gateClient.StatusWithIncident, outcome.IncidentJSON
-		}
-		status, err := ask(ctx, s.Job)
+		text, err := s.text(ctx, c, gateClient)
 		if err != nil {
 			return err
 		}
 		if !s.JSON && !s.Incident {
-			c.Printf("%s", outcome.Status(status))
+			c.Printf("%s", text)
 			return nil
-		}
-		text, err := encode(status)
-		if err != nil {
-			return err
 		}
 		if _, err := c.Out.Write(text); err != nil { // not sanitized, because programs read the JSON
 			return exitcode.With(exitcode.NotWritten, err)
 		}
 		return nil
 	})
+}
+
+// text returns what the command prints.
+func (s *StatusCommand) text(ctx context.Context, c *commandIO, gateClient *client.Client) ([]byte, error) {
+	ask := gateClient.Status
+	if s.Incident {
+		ask = gateClient.StatusWithIncident
+	}
+	status, err := ask(ctx, s.Job)
+	switch {
+	case err != nil:
+		return nil, err
+	case s.Incident:
+		return outcome.IncidentJSON(status)
+	}
+	document, err := observe.Read(ctx, gateClient, status)
+	if err != nil {
+		c.Problem(fmt.Errorf("warning: %w", err))
+	}
+	if s.JSON {
+		return outcome.StatusJSON(status, document)
+	}
+	return []byte(outcome.Status(status, document)), nil
 }
 
 // maxReason is how many bytes of a reason a gate accepts.

@@ -1,9 +1,12 @@
 package loadcmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -12,6 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/observe"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // ListCommand lists the jobs of a gate.
@@ -34,28 +39,44 @@ func (l *ListCommand) Run(c *commandIO) error {
 	}
 	return l.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		list, err := gateClient.List(ctx, l.Limit)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case l.JSON:
-			return listJSON(c, list, time.Now())
 		}
-		listText(c, list, time.Now())
+		now, ids := time.Now(), make([]string, len(list.Jobs))
+		for i := range list.Jobs {
+			ids[i] = list.Jobs[i].Job
+		}
+		headlines := observe.NewHeadlines(gateClient).Of(ctx, ids)
+		if slices.Contains(headlines, nil) {
+			c.Problem(errors.New("warning: the gate has not sent the figures of all jobs: see windtunnel status JOB"))
+		}
+		if l.JSON {
+			return listJSON(c, list, headlines, now)
+		}
+		listText(c, list, headlines, now)
 		return nil
 	})
 }
 
-func listText(c *commandIO, list protocol.JobList, now time.Time) {
+// listText prints jobs with their headlines, which are nil if they are not known.
+func listText(c *commandIO, list protocol.JobList, headlines []*results.Headline, now time.Time) {
 	if len(list.Jobs) == 0 {
 		c.Printf("no jobs\n")
 		return
 	}
 	table := tabwriter.NewWriter(c.Writer(), 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "job\tstate\tsubmitted\tsent\tplanned\tfailed\towner\tname")
+	_, _ = fmt.Fprintln(table, "job\tstate\tverdict\tsubmitted\tsent\tplanned\tfailed\towner\tname")
 	for i := range list.Jobs {
 		j := &list.Jobs[i]
-		state, planned, owner := j.State.String(), "-", "-"
-		name := console.OneLine(j.Name)
+		state, verdict, figures, name := j.State.String(), "?", "?\t?\t?", console.OneLine(j.Name)
+		if h := headlines[i]; h != nil {
+			planned := "-"
+			if h.Planned > 0 {
+				planned = fmt.Sprint(h.Planned)
+			}
+			state, verdict = h.State(state), cmp.Or(h.Verdict, "-")
+			figures = fmt.Sprintf("%d\t%s\t%d", h.Requests, planned, h.Errors)
+		}
 		if j.Place > 0 {
 			state += fmt.Sprintf(", place %d", j.Place)
 		}
@@ -65,14 +86,8 @@ func listText(c *commandIO, list protocol.JobList, now time.Time) {
 		if j.Place > 0 && j.Message != "" {
 			name += " (" + console.OneLine(j.Message) + ")"
 		}
-		if j.Planned > 0 {
-			planned = fmt.Sprint(j.Planned)
-		}
-		if j.Owner != "" {
-			owner = j.Owner
-		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%d\t%s\t%s\n", j.Job, state,
-			now.Add(-j.Age).Format(time.DateTime), j.Sent, planned, j.Failed, owner, name)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", j.Job, state, verdict,
+			now.Add(-j.Age).Format(time.DateTime), figures, cmp.Or(j.Owner, "-"), name)
 	}
 	_ = table.Flush()
 	if list.Older > 0 {
@@ -101,18 +116,38 @@ type listedJob struct {
 	Failed    uint64    `json:"failed"` // includes requests without a response
 	Message   string    `json:"message,omitempty"`
 	StartsIn  float64   `json:"starts_in_s,omitempty"` // an estimate; only for a queued job
+
+	Paused   bool           `json:"paused,omitempty"`
+	Verdict  string         `json:"verdict,omitempty"` // missing until the job has a result, like ExitCode
+	ExitCode *int           `json:"exit_code,omitempty"`
+	Measured *listedFigures `json:"measured,omitempty"` // The figures above include the warm-up.
 }
 
-func listJSON(c *commandIO, list protocol.JobList, now time.Time) error {
+type listedFigures struct {
+	Planned  uint64   `json:"planned"`
+	Requests uint64   `json:"requests"`
+	Errors   uint64   `json:"errors"`
+	P50      *float64 `json:"p50_ms"`
+	P99      *float64 `json:"p99_ms"`
+}
+
+func listJSON(c *commandIO, list protocol.JobList, headlines []*results.Headline, now time.Time) error {
 	encoder := json.NewEncoder(c.Out)
 	for i := range list.Jobs {
 		j := &list.Jobs[i]
-		err := encoder.Encode(listedJob{
+		row := listedJob{
 			Job: j.Job, Name: j.Name, Owner: j.Owner, State: j.State.String(), Place: j.Place,
 			Submitted: now.Add(-j.Age).UTC().Truncate(time.Millisecond), Planned: j.Planned, Requests: j.Sent,
 			Failed: j.Failed, Message: j.Message, StartsIn: j.StartsIn.Round(time.Second).Seconds(),
-		})
-		if err != nil {
+		}
+		if h := headlines[i]; h != nil {
+			row.Paused, row.Verdict = h.Paused, h.Verdict
+			row.Measured = &listedFigures{h.Planned, h.Requests, h.Errors, h.P50, h.P99}
+			if h.Verdict != "" {
+				row.ExitCode = &h.ExitCode
+			}
+		}
+		if err := encoder.Encode(row); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
 // Jobs have names of other users. None may look like another job.
@@ -18,7 +19,7 @@ func TestEachListedJobHasOneLine(t *testing.T) {
 	list := protocol.JobList{Jobs: []protocol.ListedJob{
 		{Job: "j1", Name: "shop\nj9  RUNNING\tx\vy", State: protocol.JobQueued, Place: 2}, {Job: "j2", Name: "other"},
 	}}
-	listText(NewIO(&console.Console{Out: &out}), list, time.Now())
+	listText(NewIO(&console.Console{Out: &out}), list, []*results.Headline{nil, {}}, time.Now())
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	require.Len(t, lines, 3)
 	require.Contains(t, lines[1], "QUEUED, place 2")

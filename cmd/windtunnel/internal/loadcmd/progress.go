@@ -222,7 +222,7 @@ func (p *progress) line(elapsed time.Duration) {
 		p50, p99 = outcome.Duration(p.recent.Quantile(0.5)), outcome.Duration(p.recent.Quantile(0.99))
 	}
 	p.console.sayf(lineFormat, fmt.Sprintf("%.1fs", elapsed.Seconds()), outcome.Sent(p.status), rate, answered,
-		p50, p99, outcome.Problems(p.status))
+		p50, p99, outcome.Errors(p.status))
 	p.sent, p.elapsed, p.answers = sent, elapsed, 0
 	p.recent.Reset()
 }

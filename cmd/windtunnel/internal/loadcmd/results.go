@@ -159,7 +159,7 @@ func keptText(c *commandIO, list []protocol.KeptResult) {
 	for i := range list {
 		k := &list[i]
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", k.Job,
-			time.Unix(0, k.Started).Format(time.DateTime), outcome.Verdict(int(k.Code)), k.Requests, k.Errors,
+			time.Unix(0, k.Started).Format(time.DateTime), results.VerdictOf(int(k.Code)), k.Requests, k.Errors,
 			outcome.Duration(k.P50), outcome.Duration(k.P99), console.OneLine(k.Name))
 	}
 	_ = table.Flush()

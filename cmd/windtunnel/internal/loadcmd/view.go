@@ -12,11 +12,11 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/version"
 	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
 	"github.com/windtunnel/windtunnel/internal/loadtest/live"
+	"github.com/windtunnel/windtunnel/internal/loadtest/observe"
 	"github.com/windtunnel/windtunnel/internal/loadtest/otlp"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
@@ -113,7 +113,7 @@ func (v *viewFlags) openWeb(c *commandIO, name string) (close func(), err error)
 	if v.Web == "" {
 		return func() {}, nil
 	}
-	beginning := &results.Document{Name: name, State: "STARTING"}
+	beginning := &results.Document{Name: name, State: "STARTING", Live: &results.Live{}}
 	c.page = web.NewPage(web.Result(func() *results.Document { return beginning }))
 	server, err := web.Start(web.Address(v.Web), c.page)
 	if err != nil {
@@ -121,7 +121,10 @@ func (v *viewFlags) openWeb(c *commandIO, name string) (close func(), err error)
 	}
 	c.Printf("see %s\n", server.URL())
 	c.site = server
-	return server.Stop, nil
+	return func() {
+		c.page.Linger()
+		server.Stop()
+	}, nil
 }
 
 // allowChanges gives the page its buttons. They act in the name of this client, so they need a secret key. A page on
@@ -169,8 +172,9 @@ func (v *viewFlags) watch(c *commandIO, gate core.Address, gateClient *remote.Cl
 	defer v.export(c, s, job.Course, w.Plan)()
 	if c.page != nil {
 		c.allowChanges(w.control)
-		state := web.StateOf(gateClient.Client, s, c.title, protocol.JobStatus{}, time.Time{}, w.Criteria, job.Course)
-		c.page.Follow(w.step.on(state))
+		watched := observe.Watch(gateClient.Client, s, w.Criteria, job.Course)
+		watched.Name = c.title
+		c.page.Follow(w.step.on(watched.Document))
 	}
 	view.refusal = s.Refusal
 	stop := view.start(s.Silent)
@@ -190,7 +194,7 @@ func (v *viewFlags) finish(c *commandIO, end ending) error {
 	if end.IsRefused() && end.Result.Books.Sum.Applied.Sent() == 0 { // there are no figures to show
 		return exitcode.With(exitcode.Usage, errors.New(end.Result.Message))
 	}
-	c.sayf("\n%s", end.Summary(v.Verbose))
+	c.sayf("\n%s", outcome.Summary(document, v.Verbose))
 	switch {
 	case v.ShowFailures:
 		c.Printf("%s", outcome.Failures(document, document.Failures))
@@ -199,8 +203,8 @@ func (v *viewFlags) finish(c *commandIO, end ending) error {
 	case len(document.Failures) > 0:
 		c.Printf("\n  --show-failures prints failed requests with their responses\n")
 	}
-	c.sayf("%s", end.VerdictLine())
-	code := end.ExitCode()
+	c.sayf("%s", outcome.VerdictLine(document))
+	code := document.ExitCode
 	for _, err := range end.unwritten {
 		c.Problem(err)
 		if code == exitcode.OK {

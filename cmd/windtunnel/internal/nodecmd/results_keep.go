@@ -1,8 +1,8 @@
 package nodecmd
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
@@ -10,12 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
-	"github.com/windtunnel/windtunnel/internal/base/version"
 	"github.com/windtunnel/windtunnel/internal/loadtest/archive"
-	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
-	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
-	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
-	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/observe"
 )
 
 // resultsFlags say which results a gate keeps.
@@ -111,34 +107,16 @@ func (k *resultKeeper) keep(ctx context.Context, job gate.EndedJob) (complete bo
 	if err != nil {
 		return false, err
 	}
-	judged, err := criteria.OfFollowed(status, nil, jobfile.ThresholdsOf)
+	followed, err := observe.Attach(k.client, status)
 	if err != nil {
 		return false, err
 	}
-	recorder := series.New(judged.Recording)
-	session := k.client.AttachWith(job.ID, 0, func(s *client.Session) {
-		_, err = s.Subscribe("series", recorder.Callbacks())
-	})
-	defer session.Close()
-	if err != nil {
+	defer followed.Close()
+	followed.Name, followed.Started = job.Name, time.Now().Add(-job.Age)
+	if err := cmp.Or(followed.Unjudged, followed.Wait(ctx)); err != nil {
 		return false, err
 	}
-	result, err := session.Wait(ctx)
-	if err != nil {
-		return false, err
-	}
-	select {
-	case <-recorder.Ended():
-	case <-ctx.Done():
-		return false, errors.New("the course of the job did not arrive")
-	}
-	result.Name = job.Name
-	end := outcome.Ending{
-		Result: &result, Status: session.Books().Status, Started: time.Now().Add(-job.Age), Course: recorder,
-		Windtunnel: version.String(), WarmUp: judged.Thresholds.WarmUp, Plan: judged.Plan,
-	}
-	end.Judge(judged.Thresholds)
-	document := end.Document()
+	document := followed.Document()
 	document.Owner, document.Team = job.Owner, job.Team
 	return document.Complete, k.kept.Add(document)
 }

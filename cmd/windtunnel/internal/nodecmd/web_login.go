@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/internal/loadtest/policy"
+	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
 // closedPages says why a gate shows no pages, and how to open them.
@@ -42,9 +43,8 @@ func (a access) viewer(r *http.Request) (client string, status int) {
 	return client, http.StatusOK
 }
 
-// forViewers returns a handler that asks for a login, if one is needed. A page that keeps updating ends when its login
-// does.
-func (a access) forViewers(serve func(w http.ResponseWriter, r *http.Request, client string)) http.HandlerFunc {
+// forViewers returns a handler that asks for a login, if one is needed.
+func (a access) forViewers(serve web.ViewerHandler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		switch client, status := a.viewer(r); status {
 		case http.StatusForbidden:
@@ -54,10 +54,7 @@ func (a access) forViewers(serve func(w http.ResponseWriter, r *http.Request, cl
 			http.Error(w, fmt.Sprintf("log in with a name from the logins of the gate's policy, and its password of "+
 				"at least %d characters", policy.MinPassword), status)
 		default:
-			serve(loggedIn{w, func() bool {
-				now, status := a.viewer(r)
-				return status == http.StatusOK && now == client
-			}}, r, client)
+			serve(w, r, client)
 		}
 	}
 }
@@ -74,19 +71,3 @@ func (a access) forMonitoring(handler http.Handler) http.HandlerFunc {
 		handler.ServeHTTP(w, r)
 	})
 }
-
-// loggedIn is a response that can be written for as long as its login is valid.
-type loggedIn struct {
-	http.ResponseWriter
-	isValid func() bool
-}
-
-func (l loggedIn) Write(text []byte) (int, error) {
-	if !l.isValid() {
-		return 0, http.ErrAbortHandler
-	}
-	return l.ResponseWriter.Write(text)
-}
-
-// Unwrap is for http.ResponseController.
-func (l loggedIn) Unwrap() http.ResponseWriter { return l.ResponseWriter }

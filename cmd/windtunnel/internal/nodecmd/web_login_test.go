@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -55,24 +54,23 @@ func TestWithLoginsATeamSeesOnlyItsOwnPages(t *testing.T) {
 	}))
 	teams, config := policyWithLogins(t, "ann", "eva", "root", "sam"), gate.DefaultConfig()
 	config.Listen, config.Policy, config.Results = "127.0.0.1:0", teams, kept
-	node, address, err := cluster.StartGate("gate", config, cluster.Host{Log: log})
+	node, _, err := cluster.StartGate("gate", config, cluster.Host{Log: log})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, node.Stop(t.Context())) }()
-	pages, mux := newJobPages(nil, node.Role().(*gate.Gate), address), http.NewServeMux()
-	defer pages.stop()
+	pages, mux := web.NewGatePages(node.Role().(*gate.Gate), nil), http.NewServeMux()
+	defer pages.Stop()
 	list := filepath.Join(t.TempDir(), "revoked")
 	require.NoError(t, os.WriteFile(list, []byte("client sam\n"), 0o600))
 	revoked, err := certificates.ReadRevoked(list)
 	require.NoError(t, err)
 	logins := access{policy: teams.Logins, revoked: revoked}
-	pages.register(mux, logins)
+	pages.Register(mux, logins.forViewers)
 	metrics := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "checkout") })
 	mux.Handle("/metrics", logins.forMonitoring(metrics))
-	live := web.Result(func() *results.Document { return &results.Document{Job: "j1", Name: "checkout"} })
-	pages.open["j1"] = jobPage{Page: web.NewPage(live), owner: "tom", team: "shop"}
 
 	for path, want := range map[string]string{
-		"/results": "ann root", "/results/j1": "ann root", "/jobs/j1": "ann root", "/metrics": "root", "/": "",
+		"/results": "ann root", "/results/j1": "ann root", "/jobs/j1/update": "ann root", "/metrics": "root",
+		"/": "",
 	} {
 		var seenBy []string
 		for _, client := range []string{"", "ann", "eva", "root", "tom", "sam"} {
@@ -86,20 +84,6 @@ func TestWithLoginsATeamSeesOnlyItsOwnPages(t *testing.T) {
 		}
 		require.Equal(t, want, strings.Join(seenBy, " "), path)
 	}
-}
-
-func TestAnOpenPageEndsWithItsLogin(t *testing.T) {
-	var teams atomic.Pointer[policy.Policy]
-	teams.Store(policyWithLogins(t, "ann"))
-	response := httptest.NewRecorder()
-	logins := access{policy: func() *policy.Logins { return teams.Load().Logins() }}
-	logins.forViewers(func(w http.ResponseWriter, _ *http.Request, _ string) {
-		fmt.Fprint(w, "first")
-		teams.Store(policyWithLogins(t, "eva"))
-		_, err := fmt.Fprint(w, "second")
-		require.Error(t, err)
-	})(response, requestAs("ann", "/events"))
-	require.Equal(t, "first", response.Body.String())
 }
 
 // A policy that loses its logins while the gate runs must not open the pages.

@@ -85,8 +85,8 @@ func (f *fleet) scrapeAtResume(ctx context.Context, node string) {
 func pagesOf(job string) map[string]string {
 	const gate = "http://gate:8090"
 	pages := map[string]string{
-		gate + "/": job, gate + "/events": job, gate + "/results": "<html",
-		gate + "/jobs/" + job: "steady", gate + "/jobs/" + job + "/events": "steady",
+		gate + "/": job, gate + "/update": job, gate + "/results": "<html",
+		gate + "/jobs/" + job: "steady", gate + "/jobs/" + job + "/update": "steady",
 	}
 	for _, node := range []string{"gate", "manager", "w1", "w2"} {
 		pages["http://"+node+":8090/metrics"] = "windtunnel_"
@@ -107,7 +107,7 @@ func observe(ctx context.Context, t *testing.T, what, want string, interval time
 	}
 }
 
-// readPage returns as much of a successful response as arrives within 3 s, because a stream of events has no end.
+// readPage returns as much of a successful response as arrives within 3 s.
 func readPage(ctx context.Context, url string) string {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()

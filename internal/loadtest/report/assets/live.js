@@ -1,22 +1,57 @@
-// Replaces the page's content by each new one from the server.
-(() => {
-  const state = document.getElementById("connection");
-  const events = new EventSource(location.pathname.replace(/\/$/, "") + "/events");
-  events.addEventListener("page", (event) => {
-    const scrolled = [...document.querySelectorAll(".table")].map((table) => table.scrollLeft);
-    const open = new Set([...document.querySelectorAll("details[open]")].map((one) => one.dataset.key));
-    document.querySelector("main").innerHTML = event.data;
-    document.querySelectorAll("details").forEach((one) => { one.open = open.has(one.dataset.key); });
-    document.querySelectorAll(".table").forEach((table, i) => { table.scrollLeft = scrolled[i] || 0; });
-    document.title = document.querySelector("h1").textContent + ": " + document.querySelector(".badge").textContent;
-    document.dispatchEvent(new Event("updated"));
-    state.hidden = true;
-  });
-  events.addEventListener("ended", () => events.close());
-  events.addEventListener("error", () => {
-    state.textContent = "No connection to windtunnel since " + new Date().toLocaleTimeString() + ".";
+// Asks the server for one update after the other, until the last. A stream of updates would hold one of the six
+// connections that a browser has to a server, and nothing would tell that it was silently dropped.
+(async () => {
+  const warnAfter = 5000, giveUpAfter = 10000, retryAfter = 2000, maxPress = 2000; // milliseconds
+  const main = document.querySelector("main");
+  const state = document.getElementById("connection"), held = document.getElementById("held");
+  const sleep = (time) => new Promise((resume) => setTimeout(resume, time));
+  let updatedAt = new Date(), failure = "", fresh = null, released = Promise.resolve();
+  const warn = () => {
+    const text = "Not updated since " + updatedAt.toLocaleTimeString() + ": " + (failure || "no response from windtunnel");
+    if (state.textContent !== text) state.textContent = text;
     state.hidden = false;
+    main.classList.add("stale");
+  };
+  const show = () => {
+    const copy = fresh.cloneNode(true);
+    copy.className = main.className;
+    held.hidden = !patch(main, copy);
+    document.title = fresh.querySelector("h1").textContent + ": " + fresh.querySelector(".badge").textContent;
+    document.dispatchEvent(new Event("updated"));
+  };
+  document.addEventListener("selectionchange", () => { if (!held.hidden && getSelection().isCollapsed) show(); });
+  // A click is lost if its target moves between the press and the release.
+  document.addEventListener("pointerdown", () => {
+    const release = new Promise((resume) => document.addEventListener("pointerup", resume, { once: true }));
+    released = Promise.race([release.then(() => sleep(0)), sleep(maxPress)]);
   });
+  for (let final = false; !final;) {
+    const late = setTimeout(warn, warnAfter);
+    try {
+      const response = await fetch(location.pathname.replace(/\/$/, "") + "/update",
+        { cache: "no-store", signal: AbortSignal.timeout(giveUpAfter) });
+      const text = await response.text();
+      const isOurs = response.headers.get("Content-Type")?.startsWith("text/plain"); // not the page of a proxy
+      failure = response.ok ? "" : isOurs ? text.trim() : "status " + response.status;
+      if (response.ok) {
+        const next = document.createElement("main");
+        next.innerHTML = text;
+        if (!next.querySelector(".badge")) throw new Error("not a page of windtunnel");
+        clearTimeout(late);
+        await released;
+        [fresh, updatedAt, state.hidden, main.className] = [next, new Date(), true, ""];
+        show();
+        final = response.headers.has("Windtunnel-Final");
+      }
+    } catch {
+      failure = "no connection to windtunnel";
+    }
+    clearTimeout(late);
+    if (failure) {
+      warn();
+      await sleep(retryAfter);
+    }
+  }
 })();
 
 // Shows the buttons that change the load, while the job runs and the server lets this browser use them.

@@ -12,7 +12,8 @@
       chart.querySelector(".at").textContent = i < 0 ? "" : "at " + times[i];
       chart.querySelectorAll("[data-v]").forEach((value) => {
         value.dataset.rest ??= value.textContent;
-        value.textContent = i < 0 ? value.dataset.rest : value.dataset.v.split("|")[i] || "–";
+        const text = i < 0 ? value.dataset.rest : value.dataset.v.split("|")[i] || "–";
+        if (value.textContent !== text) value.textContent = text; // which would end a selection
       });
     });
   };

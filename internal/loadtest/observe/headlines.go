@@ -1,0 +1,106 @@
+package observe
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+const (
+	maxReadings = 8                // at once
+	maxReadTime = time.Minute      // of one result
+	maxUnused   = time.Minute      // how long a headline is kept that nobody asks for
+	rereadAfter = 10 * time.Second // an incomplete result may be revised
+)
+
+// Headlines reads the rows of a list of jobs. It is safe for concurrent use.
+type Headlines struct {
+	gate  *client.Client
+	slots chan struct{} // has an element for each reading that asks the gate
+
+	mu   sync.Mutex // guards rows and their fields
+	rows map[string]*row
+}
+
+// row is what is known of a job.
+type row struct {
+	headline *results.Headline // nil until a reading has succeeded
+	reading  chan struct{}     // closed when the last reading has ended
+	busy     bool              // that reading has not ended
+	keep     time.Time         // until when headline is current
+	final    bool              // headline is current for ever
+	asked    time.Time
+}
+
+// NewHeadlines returns a reader of headlines. Nothing else may follow jobs with the client.
+func NewHeadlines(gate *client.Client) *Headlines {
+	return &Headlines{gate: gate, slots: make(chan struct{}, maxReadings), rows: map[string]*row{}}
+}
+
+// Of returns the headlines of some jobs, as far as they are known when ctx ends. The others are nil, and a later call
+// may have them.
+func (h *Headlines) Of(ctx context.Context, jobs []string) []*results.Headline {
+	for _, reading := range h.startReadings(jobs) {
+		select {
+		case <-reading:
+		case <-ctx.Done():
+		}
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	all := make([]*results.Headline, len(jobs))
+	for i, job := range jobs {
+		if r := h.rows[job]; r != nil {
+			all[i] = r.headline
+		}
+	}
+	return all
+}
+
+// startReadings returns the readings to wait for.
+func (h *Headlines) startReadings(jobs []string) (readings []chan struct{}) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now := time.Now()
+	for _, job := range jobs {
+		if h.rows[job] == nil {
+			h.rows[job] = &row{}
+		}
+		r := h.rows[job]
+		if !r.busy && !r.final && !now.Before(r.keep) {
+			r.reading, r.busy = make(chan struct{}), true
+			go h.read(job, r)
+		}
+		r.asked, readings = now, append(readings, r.reading)
+	}
+	maps.DeleteFunc(h.rows, func(_ string, r *row) bool { return !r.busy && now.Sub(r.asked) > maxUnused })
+	return readings
+}
+
+func (h *Headlines) read(job string, r *row) {
+	h.slots <- struct{}{}
+	defer func() { <-h.slots }()
+	ctx, cancel := context.WithTimeout(context.Background(), maxReadTime)
+	defer cancel()
+	var d *results.Document
+	status, err := h.gate.Status(ctx, job)
+	if err == nil {
+		d, err = Read(ctx, h.gate, status)
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch {
+	case err != nil:
+		r.headline = nil // Old figures would look current.
+	case d.Live != nil:
+		r.headline = new(d.Headline())
+	default:
+		r.headline, r.final, r.keep = new(d.Headline()), d.Complete, time.Now().Add(rereadAfter)
+	}
+	r.busy = false
+	close(r.reading)
+}

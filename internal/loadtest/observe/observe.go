@@ -1,0 +1,172 @@
+// Package observe gives the views of a job that do not control it their figures and their verdict: the pages of a gate
+// and of `run --web`, `list`, `status`, and the results that a gate keeps.
+//
+//	Read(ctx, gate, status)   the document of a job, once
+//	Attach, Watch             a Job, whose Document follows the job until its result
+//	NewHeadlines(gate)        the rows of a list, which reads the result of each job only once
+//
+// A result is judged as `windtunnel run` judges it, by the criteria that the gate keeps with the job.
+//
+//simvet:outside views call it from any goroutine
+package observe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/version"
+	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// Job is a job that a session follows. Its methods are safe for concurrent use.
+type Job struct {
+	// Name and Started describe the job, and must be set before the first Document. If Started is zero, it is computed
+	// from the newest status.
+	Name    string
+	Started time.Time
+	// Unjudged is why the job's criteria cannot be read, as when a newer client has submitted it. Then its result has
+	// no verdict.
+	Unjudged error
+
+	gate     *client.Client
+	session  *client.Session
+	criteria criteria.Criteria
+	course   *series.Recorder
+
+	mu    sync.Mutex // guards polls
+	polls polls
+}
+
+// Watch returns the job of a session that already feeds course.
+func Watch(gate *client.Client, s *client.Session, c criteria.Criteria, course *series.Recorder) *Job {
+	return &Job{gate: gate, session: s, criteria: c, course: course}
+}
+
+// Attach begins to follow a job, given a status with its criteria. The client must have no session of the job. While
+// the job is followed, its gate does not cancel it as unattended. The caller must call Close.
+func Attach(gate *client.Client, status protocol.JobStatus) (j *Job, err error) {
+	j = jobOf(gate, status)
+	j.session = gate.AttachWith(status.Job, 0, func(s *client.Session) {
+		_, err = s.Subscribe("series", j.course.Callbacks())
+	})
+	if err != nil {
+		j.Close()
+		return nil, err
+	}
+	return j, nil
+}
+
+// jobOf returns a job without a session.
+func jobOf(gate *client.Client, status protocol.JobStatus) *Job {
+	c, err := criteria.OfFollowed(status, nil, jobfile.ThresholdsOf)
+	if err != nil {
+		c = criteria.Criteria{}
+	}
+	return &Job{Unjudged: err, gate: gate, criteria: c, course: series.New(c.Recording), polls: polls{status: status}}
+}
+
+// Close stops following the job.
+func (j *Job) Close() { j.session.Close() }
+
+// Wait returns when Document has the job's result, or with the reason why it will have none.
+func (j *Job) Wait(ctx context.Context) error {
+	if _, err := j.session.Wait(ctx); err != nil {
+		return err
+	}
+	select {
+	case <-j.course.Ended():
+		return nil
+	case <-ctx.Done():
+		return errors.New("the time series of the job did not arrive")
+	}
+}
+
+// pollTimeout bounds the time for which Document waits for the gate.
+const pollTimeout = 500 * time.Millisecond
+
+// Document returns the job as it is now. Until its result has arrived, the document is live, and asks the gate.
+func (j *Job) Document() *results.Document {
+	select {
+	case <-j.course.Ended():
+		return j.finalDocument()
+	default:
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), pollTimeout)
+	defer cancel()
+	status, err := j.gate.StatusWithIncident(ctx, j.session.Job()) // Pushes lack the measured totals.
+	j.mu.Lock()
+	j.polls.take(time.Now(), status, err, j.session.Books().Status)
+	known := j.polls
+	j.mu.Unlock()
+	d := j.liveDocument(j.session.ResultSoFar(), known.status)
+	d.Live.Stale = known.staleness(time.Now(), j.session.Silent(), j.criteria.Recording.Window)
+	d.Redact()
+	return d
+}
+
+func (j *Job) liveDocument(soFar protocol.JobResult, status protocol.JobStatus) *results.Document {
+	e := j.ending(outcome.WithStatus(soFar, status), status)
+	e.Thresholds = outcome.SoFar(j.criteria.Thresholds, j.course, status.Measured)
+	return e.LiveDocument()
+}
+
+func (j *Job) finalDocument() *results.Document {
+	e := j.ending(new(j.session.ResultSoFar()), j.session.Books().Status)
+	if j.Unjudged == nil {
+		e.Judge(j.criteria.Thresholds)
+	}
+	d := e.Document()
+	if j.Unjudged != nil {
+		d.ExitCode, d.Reason, d.UncheckedErrors = exitcode.Unreliable, j.Unjudged.Error(), 0
+		d.Redact()
+	}
+	return d
+}
+
+func (j *Job) ending(r *protocol.JobResult, status protocol.JobStatus) *outcome.Ending {
+	e := &outcome.Ending{
+		Result: r, Status: status, Started: j.Started, Course: j.course, Windtunnel: version.String(),
+		Plan: j.criteria.Plan, WarmUp: j.criteria.Thresholds.WarmUp,
+	}
+	if j.Name != "" {
+		r.Name = j.Name
+	}
+	if j.Started.IsZero() {
+		e.Started = time.Now().Add(-status.Elapsed)
+	}
+	return e
+}
+
+// Read returns the document of a job, given a status with its criteria. A job that has not ended is not followed, so
+// its document has only the totals. The client must have no session of the job.
+//
+// After an error, the document is live and has the figures of the status.
+func Read(ctx context.Context, gate *client.Client, status protocol.JobStatus) (*results.Document, error) {
+	if !status.State.Terminal() {
+		newer, err := gate.StatusWithIncident(ctx, status.Job)
+		if err != nil {
+			newer = status
+		}
+		return jobOf(gate, status).liveDocument(protocol.JobResult{}, newer), err
+	}
+	j, err := Attach(gate, status)
+	if err == nil {
+		defer j.Close()
+		err = j.Wait(ctx)
+	}
+	if err != nil {
+		return jobOf(gate, status).liveDocument(protocol.JobResult{}, status),
+			fmt.Errorf("the result of job %s cannot be read: %w", status.Job, err)
+	}
+	return j.finalDocument(), nil
+}

@@ -1,0 +1,67 @@
+package observe
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/role"
+	"github.com/windtunnel/windtunnel/core/rpc"
+)
+
+// staleAfter is how old figures may be before a view says so.
+const staleAfter = 5 * time.Second
+
+// polls is what the polls of a gate have shown of a job so far.
+type polls struct {
+	status    protocol.JobStatus // the newest
+	failure   error              // of the last poll
+	responded time.Time          // when a poll last succeeded
+	advanced  time.Time          // when the totals were first seen as they are now, or the job was last not running
+}
+
+// take records a poll. pushed is the newest status of the session, which replaces the response if there is none.
+func (p *polls) take(now time.Time, status protocol.JobStatus, err error, pushed protocol.JobStatus) {
+	p.failure = err
+	switch {
+	case err == nil:
+		p.responded = now
+	case pushed.State != protocol.JobUnknown && pushed.Version >= p.status.Version:
+		status = pushed
+		status.Measured = p.status.Measured
+	default:
+		status = p.status
+	}
+	if p.advanced.IsZero() || status.Version != p.status.Version || !isRunning(&p.status) {
+		p.advanced = now
+	}
+	p.status = status
+}
+
+// isRunning reports whether workers have load of a job. They report each window then, also while it is paused.
+func isRunning(s *protocol.JobStatus) bool {
+	for _, w := range s.Workflows {
+		if w.State == protocol.WorkflowRunning {
+			return s.State == protocol.JobRunning
+		}
+	}
+	return false
+}
+
+// staleness returns why the figures are not current, or "". silence is how long the session has received nothing.
+func (p *polls) staleness(now time.Time, silence, window time.Duration) string {
+	silence = min(silence, now.Sub(p.responded))
+	unchanged := now.Sub(p.advanced)
+	switch {
+	case errors.Is(p.failure, rpc.StandBy):
+		return "the gate stands by: " + role.Reason(p.failure)
+	case p.failure != nil && silence >= staleAfter:
+		return fmt.Sprintf("the gate has not responded for %v", silence.Round(time.Second))
+	case p.status.LedgerFailing >= staleAfter:
+		return fmt.Sprintf("the gate has not written its ledger for %v", p.status.LedgerFailing.Round(time.Second))
+	case isRunning(&p.status) && unchanged >= staleAfter+2*window:
+		return fmt.Sprintf("no worker has reported for %v", unchanged.Round(time.Second))
+	}
+	return ""
+}

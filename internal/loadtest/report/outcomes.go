@@ -1,0 +1,57 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// outcomeTable shows what has become of requests. All of its shares are of one number, which Share names.
+type outcomeTable struct {
+	Title, Share string
+	Rows         []outcomeRow
+}
+
+// outcomeRow is one outcome, with its causes.
+type outcomeRow struct {
+	Name, Class string
+	Count, Of   uint64 // Count is a share of Of
+	Causes      []results.Cause
+}
+
+// outcomesOf returns the requests that have ended, and then the rest of the plan, as far as there are any.
+func outcomesOf(d *results.Document) (tables []outcomeTable) {
+	for _, t := range []outcomeTable{
+		{"Ended", "Share of the ended", []outcomeRow{
+			{"ok", "good", d.OK, d.Ended(), results.CausesOf(d.Causes, "ok")},
+			{"failed", "bad", d.Failed, d.Ended(), results.CausesOf(d.Causes, "failed")},
+			{"no response", "warn", d.Unknown, d.Ended(), results.CausesOf(d.Causes, "unknown")},
+		}},
+		{"Not ended", "Share of the plan", []outcomeRow{
+			{"interrupted", "none", d.Interrupted, d.Planned, results.CausesOf(d.Causes, "interrupted")},
+			{"not sent", "none", results.Sum(d.NotSent), d.Planned, d.NotSentCauses()},
+		}},
+	} {
+		t.Rows = slices.DeleteFunc(t.Rows, func(r outcomeRow) bool { return r.Count == 0 })
+		if len(t.Rows) > 0 {
+			tables = append(tables, t)
+		}
+	}
+	return tables
+}
+
+// IsOfWarmUp reports whether a failed request belongs to the warm-up, and so is in none of the figures.
+func (p *page) IsOfWarmUp(f results.Failure) bool {
+	if p.Measured == nil || p.WarmUpMS == 0 {
+		return false
+	}
+	isMeasured := slices.ContainsFunc(p.Workflows, func(w results.Workflow) bool {
+		hasCause := func(c results.Cause) bool { return c.Cause == f.Cause && c.Count > 0 }
+		return w.Name == f.Workflow && slices.ContainsFunc(w.Causes, hasCause)
+	})
+	if !isMeasured || p.Series == nil || len(p.Clocks) > 0 { // A wrong clock says nothing about the time.
+		return !isMeasured
+	}
+	sent := f.At.Add(-results.Duration(f.TookMS))
+	return sent.Before(p.Series.Start.Add(results.Duration(p.Series.LoadMS + p.WarmUpMS)))
+}

@@ -1,0 +1,108 @@
+package web
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/archive"
+	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// startGate starts a gate, and returns its pages and their server, whose viewer is the parameter "as".
+func startGate(t *testing.T, config gate.Config) (*GatePages, http.Handler) {
+	host := cluster.Host{Log: slog.New(slog.DiscardHandler)}
+	config.Listen = "127.0.0.1:0"
+	node, address, err := cluster.StartGate("gate", config, host)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, node.Stop(context.Background())) })
+	pages := NewGatePages(node.Role().(*gate.Gate), func() (*client.Client, func(), error) {
+		config := client.DefaultConfig()
+		config.Gate = address
+		node, err := cluster.Start("client-"+rand.Text(), "client", host, func(env core.Env) (cluster.Role, error) {
+			return client.New(env, config)
+		})
+		if err != nil {
+			return nil, nil, err
+		}
+		return node.Role().(*client.Client), func() { _ = node.Stop(context.Background()) }, nil
+	})
+	t.Cleanup(pages.Stop)
+	mux := http.NewServeMux()
+	pages.Register(mux, func(serve ViewerHandler) http.HandlerFunc {
+		return func(w http.ResponseWriter, r *http.Request) { serve(w, r, r.FormValue("as")) }
+	})
+	return pages, mux
+}
+
+func TestThePageOfAForgottenJobLeadsToItsResult(t *testing.T) {
+	t.Parallel()
+	kept, err := archive.Open(t.TempDir(), archive.Limits{}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	require.NoError(t, kept.Add(&results.Document{Job: "j1", Name: "checkout", Owner: "tom", State: "COMPLETED"}))
+	config := gate.DefaultConfig()
+	config.Results = kept
+	pages, site := startGate(t, config)
+
+	for _, job := range []string{"j1", "j2"} { // Somebody opens each page just when the gate forgets its job.
+		pages.mu.Lock()
+		_, err := pages.openPage(&gate.JobReport{Status: protocol.JobStatus{Job: job}})
+		pages.mu.Unlock()
+		require.NoError(t, err)
+	}
+	require.Eventually(t, func() bool {
+		return get(site, "/jobs/j1").Code == http.StatusFound && get(site, "/jobs/j2").Code == http.StatusNotFound
+	}, time.Minute, 10*time.Millisecond)
+	require.Equal(t, "../results/j1", get(site, "/jobs/j1").Header().Get("Location"))
+	require.Contains(t, get(site, "/results/j1").Body.String(), `<a href="../">All jobs</a>`)
+	last := get(site, "/jobs/j1/update")
+	require.Contains(t, last.Body.String(), ">passed<")
+	require.NotEmpty(t, last.Header().Get(finalHeader))
+	require.Contains(t, get(site, "/jobs/j2/update").Body.String(), "it has forgotten the job")
+	require.Equal(t, http.StatusNotFound, get(site, "/jobs/j1?as=eva").Code, "it is not hers")
+}
+
+func TestAnOpenPageIsOnlyForThoseWhoMaySeeItsJob(t *testing.T) {
+	t.Parallel()
+	pages, site := startGate(t, gate.DefaultConfig())
+	live := Result(func() *results.Document { return &results.Document{Name: "checkout"} })
+	pages.open["j1"] = jobPage{Page: NewPage(live), owner: "tom"}
+	require.Contains(t, get(site, "/jobs/j1?as=tom").Body.String(), "checkout")
+	require.Equal(t, http.StatusNotFound, get(site, "/jobs/j1?as=eva").Code)
+}
+
+// The elapsed time of a job stands still from its end on, so it does not say when the job was accepted.
+func TestThePageOfAnEndedJobCountsItsAgeUntilNow(t *testing.T) {
+	t.Parallel()
+	pages, _ := startGate(t, gate.DefaultConfig())
+	user, stop, err := pages.connect()
+	require.NoError(t, err)
+	defer stop()
+	job, err := user.Submit(t.Context(), "key", protocol.JobSpec{
+		Name: "waits", Datacenters: []string{"absent"}, Workflows: []protocol.WorkflowSpec{{
+			Name: "a", Engine: "scripted", Cores: 1, Plan: load.Plan{Rate: load.PerSecond(1), Duration: time.Second},
+			Target: load.Target{Method: "GET", URL: "http://127.0.0.1:1/", Timeout: time.Second},
+		}},
+	})
+	require.NoError(t, err)
+	_, err = user.Cancel(t.Context(), job.Job, "")
+	require.NoError(t, err)
+	result, err := user.Follow(job).Wait(t.Context())
+	require.NoError(t, err)
+	ended := time.Now()
+
+	report, _ := pages.gate.Job(job.Job)
+	since := time.Since(ended)
+	require.GreaterOrEqual(t, pages.age(&report.Status), result.Elapsed+since)
+}
