@@ -83,6 +83,11 @@ var files = sync.OnceValue(func() []string { return listFiles(false) })
 var repositoryFiles = sync.OnceValue(func() []string { return listFiles(true) })
 
 func listFiles(withNestedModules bool) []string {
+	// The cache of go test does not see the Chdir of TestMain. Without this one, it would look for the files that the
+	// tests read in the package's folder, and repeat a pass after they have changed.
+	if err := os.Chdir("."); err != nil {
+		panic(err)
+	}
 	var names []string
 	// An error means that a folder was removed meanwhile. A test that needs its files fails later.
 	_ = filepath.WalkDir(".", func(name string, entry fs.DirEntry, _ error) error {
