@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/load"
@@ -107,6 +108,9 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	assignment.Gate, assignment.Provided, assignment.Changes = a.mayRelease, a.provide, a.followChanges
 	a.watchUsers(&assignment)
 	w.attempts = append(w.attempts, a)
+	if w.level == backpressure.Reject {
+		w.logLevel(a)
+	}
 	w.rules.started(a)
 	w.env.Note(fact.LoadAccepted{
 		Stream: run.Stream, Worker: w.config.Name, Planned: run.Plan.Rest(run.Elapsed), Cores: run.Cores,

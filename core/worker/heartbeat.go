@@ -117,7 +117,7 @@ func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.Mana
 	level, noGate, again := reply.Level, reply.NoGate, c.broken || !c.registered
 	c.registered, c.broken = !w.env.Rare("worker/registers-again"), false
 	w.commands.Do(func() {
-		w.level = level
+		w.setLevel(level)
 		if noGate {
 			w.stopWithoutGate(sent)
 		}

@@ -139,6 +139,25 @@ func (w *Worker) gather(now core.Instant, periodic bool) (out outgoing, full boo
 	return out, full
 }
 
+// setLevel takes the backpressure level from the manager. An unknown level counts as REJECT. At that level the worker's
+// jobs seem to make no progress, so the log says when it begins and ends.
+func (w *Worker) setLevel(level backpressure.Level) {
+	if !level.Known() {
+		level = backpressure.Reject
+	}
+	wasReject := w.level == backpressure.Reject
+	w.level = level
+	if wasReject != (level == backpressure.Reject) {
+		for _, a := range w.attempts {
+			w.logLevel(a)
+		}
+	}
+}
+
+func (w *Worker) logLevel(a *attempt) {
+	w.env.Log().Info("the backpressure level of this worker is "+w.level.String(), "stream", a.run.Stream.String())
+}
+
 // periodicDue reports whether entries of running attempts may be sent now: for every window at NONE, every second
 // one at THROTTLE, every fourth at BATCH, never at REJECT. If they did not fit into one report, the next one
 // follows at once: otherwise the last attempts would never be reported.

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/internal/stops"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -159,10 +158,7 @@ func (w *Worker) ofJob(job string, token uint64) (attempts []*attempt, err error
 // are lost like any message: their entries are sent and marked again.
 func (w *Worker) handleMarks(_ core.Address, in *protocol.Marks, _ rpc.Responder) {
 	w.commands.Offer(func() {
-		w.level = in.Level
-		if !w.level.Known() {
-			w.level = backpressure.Reject
-		}
+		w.setLevel(in.Level)
 		for i := range in.Marks {
 			if in.Marks[i].Incarnation == w.incarnation {
 				w.applyMark(&in.Marks[i])
