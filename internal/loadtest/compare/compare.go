@@ -1,6 +1,6 @@
 // Package compare compares the results of two runs.
 //
-//	Of            compares two files; a Comparison has a Line for each figure
+//	Of            compares two files; a Comparison has a Line for each figure of each part
 //	ParseLimit    parses "p99 > +10%", which Judge applies to a comparison
 //
 // Two runs of the same system never have the same quantiles. So a change has an interval that contains the true one
@@ -26,21 +26,25 @@ import (
 
 // Comparison has the figures of two results side by side.
 type Comparison struct {
-	Lines []Line // by part: the whole job first, then each workflow that both have
-	only  string // set if both jobs have only this workflow, whose figures then equal the whole job's
+	Lines []Line // by part: the whole job first, then each workflow that both have, with its steps
+
+	workflows []string // that both jobs have
+	isSingle  bool     // both have only one, whose figures are those of the whole job
 }
 
 // Line is one figure of a part of both jobs.
 type Line struct {
 	Part   string // a workflow; empty: the whole job
-	Figure string // as in a limit: p99, error_rate
+	Step   string // of that workflow; empty: all of its requests
+	Figure string // as in a limit: p99, error_rate, iteration_p95
 	A, B   *float64
 	// Change is relative to A, or for shares, the difference: 0.1 is 10 %, or 10 points. It is nil if a figure was
 	// not measured.
 	Change *Change
 
 	ranges [2]*results.Range // of A and B; nil unless requests without a response leave a response time uncertain
-	needs  uint64            // of a quantile without an interval: about how many requests of each run give one
+	needs  uint64            // of a quantile without an interval: about how many times of each run give one
+	tags   results.Tags      // of a step, or of a workflow without steps, in B
 	// hasMoreErrors is set for a response time if clearly more requests have failed in B, which is often quick.
 	hasMoreErrors bool
 }
@@ -62,19 +66,57 @@ func Of(a, b *results.Document) Comparison {
 		return Comparison{Lines: []Line{highestLine(a.HighestRate, b.HighestRate)}}
 	}
 	a, b = alike(a, b)
-	c := Comparison{Lines: lines("", whole(a), whole(b))}
+	c := Comparison{Lines: lines(Line{}, whole(a), whole(b))}
+	c.Lines = append(c.Lines, iterationLines("", a.Iterations, b.Iterations)...)
 	for i := range a.Workflows {
-		w := &a.Workflows[i]
-		j := slices.IndexFunc(b.Workflows, func(o results.Workflow) bool { return o.Name == w.Name })
-		switch {
-		case j < 0:
-		case len(a.Workflows)+len(b.Workflows) == 2:
-			c.only = w.Name
-		default:
-			c.Lines = append(c.Lines, lines(w.Name, partOf(a, w), partOf(b, &b.Workflows[j]))...)
+		x := &a.Workflows[i]
+		j := slices.IndexFunc(b.Workflows, func(o results.Workflow) bool { return o.Name == x.Name })
+		if j < 0 {
+			continue
 		}
+		y, own := &b.Workflows[j], 0 // The lines of the workflow begin at the index own.
+		c.workflows, c.isSingle = append(c.workflows, x.Name), len(a.Workflows)+len(b.Workflows) == 2
+		if !c.isSingle {
+			own = len(c.Lines)
+			c.Lines = slices.Concat(c.Lines, lines(Line{Part: x.Name}, partOf(a, x), partOf(b, y)),
+				iterationLines(x.Name, x.Iterations, y.Iterations))
+		}
+		for k := own; k < len(c.Lines) && len(y.Steps) == 0; k++ {
+			c.Lines[k].tags = y.Tags
+		}
+		c.Lines = append(c.Lines, stepLines(a, b, x, y)...)
 	}
 	return c
+}
+
+// stepLines compares the steps that workflow x of result a and workflow y of result b both have.
+func stepLines(a, b *results.Document, x, y *results.Workflow) (all []Line) {
+	for i := range x.Steps {
+		before := &x.Steps[i]
+		if j := slices.IndexFunc(y.Steps, func(s results.Step) bool { return s.Name == before.Name }); j >= 0 {
+			of := Line{Part: x.Name, Step: before.Name, tags: y.Steps[j].Tags}
+			all = append(all, lines(of, stepOf(a, x.Name, before), stepOf(b, y.Name, &y.Steps[j]))...)
+		}
+	}
+	return all
+}
+
+// iterationPrefix begins the figures of the times of whole iterations.
+const iterationPrefix = "iteration_"
+
+// iterationLines compares the times of the iterations of a workflow, or of the whole job.
+func iterationLines(workflow string, a, b *results.Iterations) []Line {
+	if a == nil || b == nil {
+		return nil
+	}
+	of := func(i *results.Iterations) part {
+		return part{
+			requests: i.OK + i.Failed + i.Unknown, untimed: i.Interrupted, timeouts: i.Unknown, times: &i.Duration,
+		}
+	}
+	// A failure ends an iteration early.
+	hasMoreErrors := (b.Failed+b.Unknown)*of(a).requests > (a.Failed+a.Unknown)*of(b).requests
+	return timeLines(Line{Part: workflow, Figure: iterationPrefix, hasMoreErrors: hasMoreErrors}, of(a), of(b))
 }
 
 // part is what is compared of a job, or of one of its workflows.
@@ -114,6 +156,21 @@ func partOf(d *results.Document, w *results.Workflow) part {
 	return p
 }
 
+func stepOf(d *results.Document, workflow string, s *results.Step) part {
+	p := part{
+		requests: s.OK + s.Failed + s.Unknown, failed: s.Failed + s.Unknown, times: &s.Service,
+		untimed: s.Requests - min(s.Requests, s.Service.Count), timeouts: s.Unknown,
+	}
+	if d.Series != nil {
+		for _, line := range d.Series.Steps {
+			if line.Workflow == workflow && line.Name == s.Name {
+				p.points = settled(d, line.Points)
+			}
+		}
+	}
+	return p
+}
+
 // untimed returns how many requests have no response time. Results without measured totals have times for refused
 // connections, but those say nothing either.
 func untimed(requests uint64, causes []results.Cause, times *results.Quantiles) uint64 {
@@ -126,17 +183,25 @@ func untimed(requests uint64, causes []results.Cause, times *results.Quantiles) 
 	return max(requests-min(requests, times.Count), unconnected)
 }
 
-func lines(name string, a, b part) []Line {
-	all := []Line{{Part: name, Figure: "error_rate", A: a.errorRate(), B: b.errorRate(), Change: errorChange(a, b)}}
+// lines compares all figures of the requests of a part. Each line is a copy of "of", which names the part.
+func lines(of Line, a, b part) []Line {
+	errors, rate := of, of
+	errors.Figure, errors.A, errors.B, errors.Change = "error_rate", a.errorRate(), b.errorRate(), errorChange(a, b)
+	all := []Line{errors}
 	if a.rate > 0 && b.rate > 0 {
-		all = append(all, Line{
-			Part: name, Figure: "rate", A: &a.rate, B: &b.rate, Change: relative(&a.rate, &b.rate, nil, nil),
-		})
+		rate.Figure, rate.A, rate.B, rate.Change = "rate", &a.rate, &b.rate, relative(&a.rate, &b.rate, nil, nil)
+		all = append(all, rate)
 	}
+	of.hasMoreErrors = errors.Change.isClearRise()
+	return append(all, timeLines(of, a, b)...)
+}
+
+// timeLines compares the times of a part. The name of each figure is appended to of.Figure.
+func timeLines(of Line, a, b part) (all []Line) {
 	for _, f := range results.TimeFigures() {
-		l := Line{Part: name, Figure: f.Name, A: f.Of(a.times), B: f.Of(b.times)}
+		l := of
+		l.Figure, l.A, l.B = of.Figure+f.Name, f.Of(a.times), f.Of(b.times)
 		l.Change = relative(l.A, l.B, a.times.Intervals[f.Name], b.times.Intervals[f.Name])
-		l.hasMoreErrors = all[0].Change.isClearRise()
 		if l.Change != nil && l.Change.Low == nil && f.Figure == threshold.Quantile && f.Quantile < 1 {
 			const beyond = 10 // requests that are slower than the quantile
 			l.needs = max(2*min(a.requests, b.requests), uint64(math.Round(beyond/(1-f.Quantile))))

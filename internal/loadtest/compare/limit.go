@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -9,13 +10,14 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // Limit is a change that must not be exceeded: "p99 > +10%".
 type Limit struct {
 	Text   string
 	Figure string
-	Part   string  // a workflow; empty: the whole job
+	Part   string  // the text between its braces, as in a threshold; empty: the whole job
 	Change float64 // as in Line.Change
 	Below  bool    // Change is a lower bound, as in "rate < -5%"
 }
@@ -42,12 +44,14 @@ func ParseLimit(text string) (Limit, error) {
 	}
 	var known []string
 	some := part{rate: 1, times: &results.Quantiles{}}
-	for _, line := range lines("", some, some) {
+	for _, line := range lines(Line{}, some, some) {
 		known = append(known, line.Figure)
 	}
 	known = append(known, highestRate)
-	if !slices.Contains(known, l.Figure) {
-		return Limit{}, fmt.Errorf("%q: must be one of %s", text, strings.Join(known, ", "))
+	isOfIterations := func(f results.TimeFigure) bool { return l.Figure == iterationPrefix+f.Name }
+	if !slices.Contains(known, l.Figure) && !slices.ContainsFunc(results.TimeFigures(), isOfIterations) {
+		return Limit{}, fmt.Errorf("%q: must be one of %s, or a time of iterations, like iteration_p95", text,
+			strings.Join(known, ", "))
 	}
 	return l, nil
 }
@@ -64,26 +68,40 @@ type Verdict struct {
 // defaultLimit applies unless a limit is about the errors of the whole job, because refusals are quick.
 var defaultLimit = Limit{Text: "error_rate > +0%, which applies unless you give another", Figure: "error_rate"}
 
-// Judge applies limits to the comparison.
+// Judge applies limits to the comparison. A limit on a tag, or on a step that several workflows have, applies to each
+// step by itself.
 func (c Comparison) Judge(limits []Limit) (v Verdict, _ error) {
-	allErrors := defaultLimit.lineOf(c)
-	if len(limits) > 0 && allErrors != nil &&
-		!slices.ContainsFunc(limits, func(l Limit) bool { return l.lineOf(c) == allErrors }) {
-		limits = append(slices.Clip(limits), defaultLimit)
-	}
+	allErrors, _ := defaultLimit.linesOf(c) // It has no selector, which could be wrong.
+	needsDefault := len(limits) > 0 && len(allErrors) > 0
 	for _, l := range limits {
-		line := l.lineOf(c)
-		if line == nil {
-			return v, fmt.Errorf("%s: %w; only the job and its workflows are compared", l.Text, ErrNotMeasured)
+		lines, err := l.linesOf(c)
+		if err == nil && len(lines) == 0 {
+			err = ErrNotMeasured
 		}
+		if err != nil {
+			return v, fmt.Errorf("%s: %w", l.Text, err)
+		}
+		needsDefault = needsDefault && lines[0] != allErrors[0]
+		v.add(l, lines)
+	}
+	if needsDefault {
+		v.add(defaultLimit, allErrors)
+	}
+	return v, nil
+}
+
+func (v *Verdict) add(l Limit, lines []*Line) {
+	for _, line := range lines {
 		text := l.Text + ": it is " + line.cells()[2]
+		if len(lines) > 1 {
+			text += " in " + results.OneLine(line.title())
+		}
 		if l.isExceededBy(line.Change) || line.Figure == "rate" && l.isBeyond(line.Change) { // A rate is a count.
 			v.Exceeded = append(v.Exceeded, text)
 		} else if doubt := l.doubt(line); doubt != "" {
 			v.Undecided = append(v.Undecided, text+", but "+doubt)
 		}
 	}
-	return v, nil
 }
 
 // doubt says why a limit that is not exceeded may not hold either, or returns "".
@@ -92,6 +110,8 @@ func (l Limit) doubt(line *Line) string {
 	switch {
 	case l.mayBeExceededByUnanswered(line):
 		return "the requests without a response could exceed the limit"
+	case line.needs > 0 && line.isOfIterations():
+		return fmt.Sprintf("%sabout %d iterations, over 10 s or more", tooShort, line.needs)
 	case line.needs > 0:
 		return fmt.Sprintf("%sabout %d requests, over 10 s or more", tooShort, line.needs)
 	case line.Change.Low != nil || !l.isBeyond(line.Change):
@@ -125,14 +145,39 @@ func (l Limit) isBeyond(c *Change) bool {
 	return l.Below && c.Value < l.Change || !l.Below && c.Value > l.Change
 }
 
-// lineOf returns the line that a limit is about, or nil if its figure was not measured in both runs.
-func (l Limit) lineOf(c Comparison) *Line {
+// linesOf returns the lines that a limit is about. It returns none unless both runs have measured all of them.
+func (l Limit) linesOf(c Comparison) (all []*Line, _ error) {
+	named := threshold.Condition{Selector: strings.TrimSpace(l.Part)}
+	named.Iteration = strings.HasPrefix(l.Figure, iterationPrefix)
+	if err := named.Resolve(c.workflows, nil); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNotMeasured, err)
+	}
+	if named.Of.Datacenter != "" {
+		return nil, errors.New("datacenters are not compared: name a workflow, a step or a tag")
+	}
 	for i := range c.Lines {
-		line := &c.Lines[i]
-		isOfPart := line.Part == l.Part || line.Part == "" && l.Part == c.only
-		if isOfPart && line.Figure == l.Figure && line.Change != nil {
-			return line
+		if line := &c.Lines[i]; line.Figure == l.Figure && c.selects(named.Of, line) {
+			if line.Change == nil {
+				return nil, nil
+			}
+			all = append(all, line)
 		}
 	}
-	return nil
+	return all, nil
+}
+
+// selects reports whether a line is about a part that a limit names.
+func (c Comparison) selects(of threshold.Part, line *Line) bool {
+	only := ""
+	if c.isSingle {
+		only = c.workflows[0]
+	}
+	isOfWorkflow := cmp.Or(of.Workflow, only) == cmp.Or(line.Part, only)
+	switch {
+	case of.Tag.Name != "":
+		return (isOfWorkflow || of.Workflow == "") && line.tags[of.Tag.Name] == of.Tag.Value
+	case of.Step != "":
+		return (isOfWorkflow || of.Workflow == "") && line.Step == of.Step
+	}
+	return isOfWorkflow && line.Step == ""
 }

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -18,9 +19,9 @@ func (c Comparison) Text() string {
 	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
 	part := ""
 	fmt.Fprintln(table, strings.Join(header(), "\t"))
-	for _, l := range c.Lines {
-		if l.Part != part {
-			part = l.Part
+	for _, l := range c.shown() {
+		if l.title() != part {
+			part = l.title()
 			fmt.Fprintf(table, "\n%s\n", results.OneLine(part))
 		}
 		fmt.Fprintln(table, strings.Join(append([]string{l.Figure}, l.cells()...), "\t"))
@@ -36,11 +37,11 @@ func (c Comparison) Text() string {
 // Markdown returns the comparison as tables, one for each part.
 func (c Comparison) Markdown() string {
 	var out strings.Builder
-	for i := 0; i < len(c.Lines); {
-		part := c.Lines[i].Part
+	for lines := c.shown(); len(lines) > 0; {
+		part := lines[0].title()
 		var table [][]string
-		for ; i < len(c.Lines) && c.Lines[i].Part == part; i++ {
-			table = append(table, append([]string{c.Lines[i].Figure}, c.Lines[i].cells()...))
+		for ; len(lines) > 0 && lines[0].title() == part; lines = lines[1:] {
+			table = append(table, append([]string{lines[0].Figure}, lines[0].cells()...))
 		}
 		if part != "" {
 			out.WriteString("**" + export.Code(part) + "**\n\n")
@@ -48,6 +49,24 @@ func (c Comparison) Markdown() string {
 		export.Table(&out, header(), table)
 	}
 	return out.String()
+}
+
+// shown returns the lines of the tables. Of steps and iterations, they have only the main figures.
+func (c Comparison) shown() []Line {
+	return slices.DeleteFunc(slices.Clone(c.Lines), func(l Line) bool {
+		isMain := slices.Contains([]string{"error_rate", "p50", "p95"}, strings.TrimPrefix(l.Figure, iterationPrefix))
+		return !isMain && (l.Step != "" || l.isOfIterations())
+	})
+}
+
+func (l *Line) isOfIterations() bool { return strings.HasPrefix(l.Figure, iterationPrefix) }
+
+// title names the part of a line. It is empty for the whole job.
+func (l *Line) title() string {
+	if l.Step == "" {
+		return l.Part
+	}
+	return l.Part + ", step " + l.Step
 }
 
 // cells returns the columns of a line after its name.

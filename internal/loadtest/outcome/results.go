@@ -66,7 +66,7 @@ func (e *Ending) totals() *results.Document {
 		if !r.State.Terminal() {
 			d.Rate = e.Course.Rate()
 		}
-		d.Latency.Intervals = e.intervals("")
+		d.Latency.Intervals = e.intervals(series.Timed{})
 		if all := d.Iterations; all != nil {
 			all.Rate = perSecond(all.Started(), e.Course.IterationSpan(e.cut.warmUp))
 		}
@@ -105,8 +105,9 @@ func (e *Ending) addWorkflows(d *results.Document) {
 		w.Iterations, w.Tags = e.iterations(end.Name), results.TagsOf(e.Plan, end.Name, "")
 		for i := range w.Steps {
 			w.Steps[i].Tags = results.TagsOf(e.Plan, end.Name, w.Steps[i].Name)
+			w.Steps[i].Service.Intervals = e.intervals(series.Timed{Workflow: end.Name, Step: w.Steps[i].Name})
 		}
-		w.Latency.Intervals = e.intervals(end.Name)
+		w.Latency.Intervals = e.intervals(series.Timed{Workflow: end.Name})
 		d.Workflows = append(d.Workflows, w)
 		d.Failures = append(d.Failures, failuresOf(end.Name, result.Failures)...)
 	}
@@ -147,23 +148,25 @@ func (e *Ending) iterations(workflow string) *results.Iterations {
 	if !any {
 		return nil
 	}
+	duration := quantilesOf(&all.takes)
+	duration.Intervals = e.intervals(series.Timed{Workflow: workflow, Iterations: true})
 	return &results.Iterations{
 		Planned: all.planned, OK: all.counts.OK, Failed: all.counts.Failed, Unknown: all.counts.Unknown,
 		Interrupted: all.counts.Interrupted, NotSent: reasons(all.counts.NotSentByReason()),
-		Duration: quantilesOf(&all.takes), WithoutPauses: quantilesOf(&all.active),
+		Duration: duration, WithoutPauses: quantilesOf(&all.active),
 	}
 }
 
-// intervals returns the confidence intervals of a workflow's response times, as far as there is enough data.
-func (e *Ending) intervals(workflow string) map[string][]float64 {
+// intervals returns the confidence intervals of some times, as far as there is enough data.
+func (e *Ending) intervals(of series.Timed) map[string][]float64 {
 	if e.Course == nil || !e.Result.State.Terminal() {
 		return nil
 	}
 	out, from, times := map[string][]float64{}, time.Duration(0), (*stats.Sketch)(nil)
 	if e.cut.whole != nil {
-		from, times = e.cut.settled(), &e.cut.measured.Of("", workflow).Measures.Latency
+		from, times = e.cut.settled(), e.cut.measured.Times(of)
 	}
-	interval := e.Course.Intervals(workflow, from, times)
+	interval := e.Course.Intervals(of, from, times)
 	for _, f := range results.TimeFigures() {
 		if f.Figure == threshold.Mean || f.Quantile == 1 {
 			continue

@@ -2,6 +2,7 @@ package series
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -22,16 +23,43 @@ const normal = 1.959964
 // over time. The distribution of response times then maps both bounds to durations (Woodruff, JASA 1952).
 type Interval func(q float64) (low, high time.Duration, ok bool)
 
-// Intervals returns the intervals of the response times in a workflow, from an offset on; "" stands for all workflows.
-// If times is not nil, the quantiles are of those, and the series only tells how much they vary.
-func (r *Recorder) Intervals(workflow string, from time.Duration, times *stats.Sketch) Interval {
+// Timed selects times: those of a workflow's requests, of one of its steps, or of its iterations.
+type Timed struct {
+	Workflow   string // "" stands for all
+	Step       string
+	Iterations bool
+}
+
+// add adds the selected times of a workflow's tally to sum.
+func (of Timed) add(sum *stats.Sketch, workflow string, t *stats.Tally) {
+	if of.Workflow != "" && of.Workflow != workflow {
+		return
+	}
+	if of.Step == "" {
+		sum.Merge(of.ofCell(new(cellOf(t))))
+		return
+	}
+	if i := slices.IndexFunc(t.Steps, func(s stats.Step) bool { return s.Name == of.Step }); i >= 0 {
+		sum.Merge(&t.Steps[i].Service)
+	}
+}
+
+func (of Timed) ofCell(c *cell) *stats.Sketch {
+	if of.Iterations {
+		return &c.durations
+	}
+	return &c.latency
+}
+
+// Intervals returns the intervals of some times, from an offset on. If times is not nil, the quantiles are of those,
+// and the series only tells how much they vary.
+func (r *Recorder) Intervals(of Timed, from time.Duration, times *stats.Sketch) Interval {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var parts []stats.Sketch
 	if r.table != nil {
-		cells := r.table.combined(place{workflow: workflow}, r.newerTimes(workflow))
-		step := time.Duration(r.table.width) * r.config.Window
-		parts = batches(cells[min(int((from+step-1)/step), len(cells)):])
+		points, step := r.timesByPoint(of), time.Duration(r.table.width)*r.config.Window
+		parts = batches(points[min(int((from+step-1)/step), len(points)):])
 	}
 	return func(q float64) (low, high time.Duration, ok bool) {
 		if times == nil {
@@ -41,29 +69,28 @@ func (r *Recorder) Intervals(workflow string, from time.Duration, times *stats.S
 	}
 }
 
-// newerTimes is newer(0) with only the response times of one workflow; "" stands for all. A result asks for each
-// workflow, so the times of the others must not be merged each time.
-func (r *Recorder) newerTimes(workflow string) *table {
-	t := r.table.emptyCopy()
+// timesByPoint returns the selected times of each point of the series.
+func (r *Recorder) timesByPoint(of Timed) []stats.Sketch {
+	points, cells := make([]stats.Sketch, r.table.steps), r.table.lines[place{workflow: of.Workflow, step: of.Step}]
+	for i := range cells {
+		points[i].Merge(of.ofCell(&cells[i]))
+	}
 	for i := range r.recent {
 		w := &r.recent[i]
 		for j := range w.Parts {
-			if p := &w.Parts[j]; workflow == "" || p.Workflow == workflow {
-				c := cellOf(&p.Tally)
-				t.at(place{workflow: workflow}, w.K).latency.Merge(&c.latency)
-			}
+			of.add(&points[r.table.step(w.K)], w.Parts[j].Workflow, &w.Parts[j].Tally)
 		}
 	}
-	return t
+	return points
 }
 
-// batches merges the response times of neighbouring cells into at most maxBatches sketches, without empty ones.
-func batches(cells []cell) (out []stats.Sketch) {
-	width := (len(cells) + maxBatches - 1) / maxBatches
-	for i := 0; i < len(cells); i += width {
+// batches merges the times of neighbouring points into at most maxBatches sketches, without empty ones.
+func batches(points []stats.Sketch) (out []stats.Sketch) {
+	width := (len(points) + maxBatches - 1) / maxBatches
+	for i := 0; i < len(points); i += width {
 		var batch stats.Sketch
-		for j := i; j < min(i+width, len(cells)); j++ {
-			batch.Merge(&cells[j].latency)
+		for j := i; j < min(i+width, len(points)); j++ {
+			batch.Merge(&points[j])
 		}
 		if batch.Count() > 0 {
 			out = append(out, batch)

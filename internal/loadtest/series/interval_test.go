@@ -14,9 +14,9 @@ import (
 
 // simulated returns the response times of a job at 20/s, in which the target is ten times slower for a fifth of the
 // time: for slow seconds at a time, if that is not 0.
-func simulated(random *rand.Rand, seconds int, slow float64) []cell {
-	cells, isSlow := make([]cell, seconds), slow > 0 && random.Float64() < 0.2
-	for i := range cells {
+func simulated(random *rand.Rand, seconds int, slow float64) []stats.Sketch {
+	points, isSlow := make([]stats.Sketch, seconds), slow > 0 && random.Float64() < 0.2
+	for i := range points {
 		if isSlow {
 			isSlow = random.Float64() > 1/slow
 		} else if slow > 0 {
@@ -27,10 +27,10 @@ func simulated(random *rand.Rand, seconds int, slow float64) []cell {
 			if isSlow {
 				ms *= 10
 			}
-			cells[i].latency.Add(time.Duration(ms * float64(time.Millisecond)))
+			points[i].Add(time.Duration(ms * float64(time.Millisecond)))
 		}
 	}
-	return cells
+	return points
 }
 
 // An interval contains the true quantile about as often as it says, also when slow requests come together.
@@ -50,12 +50,12 @@ func TestIntervalsContainTheQuantileOftenEnough(t *testing.T) {
 		var truth stats.Sketch
 		lows, highs := make([][runs]time.Duration, len(c.quantiles)), make([][runs]time.Duration, len(c.quantiles))
 		for run := range runs {
-			cells := simulated(random, c.seconds, c.slow)
-			for i := range cells {
-				truth.Merge(&cells[i].latency)
+			points := simulated(random, c.seconds, c.slow)
+			for i := range points {
+				truth.Merge(&points[i])
 			}
 			for i, q := range c.quantiles {
-				lows[i][run], highs[i][run], _ = interval(batches(cells), q)
+				lows[i][run], highs[i][run], _ = interval(batches(points), q)
 			}
 		}
 		for i, q := range c.quantiles {
@@ -85,16 +85,16 @@ func TestIntervalsOfASteadyTargetAreNarrow(t *testing.T) {
 
 func TestThereIsNoIntervalFromTooLittle(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	cells := simulated(random, 60, 0)
-	_, _, ok := interval(batches(cells[:4]), 0.5)
+	points := simulated(random, 60, 0)
+	_, _, ok := interval(batches(points[:4]), 0.5)
 	require.False(t, ok, "too few seconds")
-	for i := range cells {
-		cells[i].latency.Reset()
-		cells[i].latency.Add(time.Millisecond)
+	for i := range points {
+		points[i].Reset()
+		points[i].Add(time.Millisecond)
 	}
-	_, _, ok = interval(batches(cells), 0.99)
+	_, _, ok = interval(batches(points), 0.99)
 	require.False(t, ok, "the 99 % quantile of 60 requests is the slowest one")
-	_, _, ok = New(Config{}).Intervals("", 0, nil)(0.5)
+	_, _, ok = New(Config{}).Intervals(Timed{}, 0, nil)(0.5)
 	require.False(t, ok)
 }
 
@@ -108,7 +108,7 @@ func TestTheIntervalsOfAWorkflowCostNothingForTheOthers(t *testing.T) {
 		for k := range int64(32) {
 			r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 5, parts...)})
 		}
-		return testing.AllocsPerRun(1, func() { _, high, _ = r.Intervals("w0", 0, nil)(0.5) }), high
+		return testing.AllocsPerRun(1, func() { _, high, _ = r.Intervals(Timed{Workflow: "w0"}, 0, nil)(0.5) }), high
 	}
 	alone, want := measure(1)
 	among, got := measure(64)

@@ -74,6 +74,15 @@ func (m *Measured) Of(datacenter, workflow string) *Sum {
 	return m.parts[part]
 }
 
+// Times returns the selected times of all datacenters.
+func (m *Measured) Times(of Timed) *stats.Sketch {
+	var sum stats.Sketch
+	for at, tally := range m.places {
+		of.add(&sum, at.workflow, tally)
+	}
+	return &sum
+}
+
 // Total is what was counted in one datacenter and workflow.
 type Total struct {
 	Datacenter, Workflow string

@@ -26,6 +26,7 @@ type cell struct {
 	unconnected    uint64 // the failed requests that got no response
 	untimed        uint64 // the part of unconnected that failed at once: charts leave out their times
 	latency, delay stats.Sketch
+	durations      stats.Sketch // of the iterations
 	phases         *stats.PhaseTimes
 	errors         map[string]uint64
 }
@@ -48,7 +49,7 @@ func cellOf(t *stats.Tally) cell {
 		phases: m.Phases,
 	}
 	if t.HasIterations() {
-		c.iterations = t.Counts.Sent()
+		c.iterations, c.durations = t.Counts.Sent(), t.Measures.Latency
 	}
 	if p := m.Phases; p != nil {
 		c.untimed = min(c.unconnected, max(p.Connect.AtMost(time.Second), p.Lookup.AtMost(time.Second)))
@@ -63,6 +64,7 @@ func (c *cell) merge(o *cell) {
 	c.iterations, c.unconnected, c.untimed = c.iterations+o.iterations, c.unconnected+o.unconnected, c.untimed+o.untimed
 	c.latency.Merge(&o.latency)
 	c.delay.Merge(&o.delay)
+	c.durations.Merge(&o.durations)
 	c.phases = c.phases.Plus(o.phases)
 	for cause, n := range o.errors {
 		c.fail(cause, n)
@@ -171,15 +173,6 @@ func (t *table) addStep(where place, c *cell, k int64) {
 		t.named[where] = true
 	}
 	t.at(where, k).merge(c)
-}
-
-// combined returns a copy of the cells at a place, with those of another table of the same steps added.
-func (t *table) combined(where place, newer *table) []cell {
-	cells := make([]cell, t.steps)
-	for i := range cells {
-		cells[i] = t.sum(where, newer, i)
-	}
-	return cells
 }
 
 // sum returns cell i at a place, with the same cell of newer added. The caller must not change the result.
