@@ -42,13 +42,10 @@ func CheckCriterion(c *threshold.Condition) error {
 			"use response times, error_rate or success_rate")
 	}
 	if c.Of.Tag.Name != "" {
-		return errors.New("a search cannot be about a tag: name a workflow or a step")
-	}
-	if c.Iteration {
-		return errors.New("a search is about requests: use their response times")
+		return errors.New("is about a tag: name a workflow or a step")
 	}
 	if c.Abort {
-		return errors.New("a step cannot be aborted: leave out abort")
+		return errors.New("would abort a step of the search: leave out abort")
 	}
 	return nil
 }

@@ -33,6 +33,24 @@ func TestAStepNoticesThinkTimesBeyondItsWarmUp(t *testing.T) {
 	}
 }
 
+func TestAStepIsJudgedByTheTimesOfItsIterations(t *testing.T) {
+	step := taken(t, "p95 < 1s", func(int) (all stats.Tally) {
+		all.Sent(stats.Sample{Latency: 2 * time.Second})
+		all.Request(stats.Sample{Latency: time.Millisecond})
+		return all
+	})
+	for text, want := range map[string]string{
+		"p95 < 1s": results.StepHolds, "iteration_p95 < 1s": results.StepExceeds, "iteration_p95 < 3s": results.StepHolds,
+	} {
+		c, err := jobfile.ParseCondition(text)
+		require.NoError(t, err)
+		require.NoError(t, CheckCriterion(&c))
+		step.Criteria[0] = c
+		_, row := step.Measure()
+		require.Equal(t, want, row.Result, text)
+	}
+}
+
 func TestTheEndsOfJourneysDoNotHideAFailure(t *testing.T) {
 	step := taken(t, "p95 < 1s", func(int) stats.Tally { return answered(25, 0, 2*time.Second) })
 	step.Journey = time.Second / 4

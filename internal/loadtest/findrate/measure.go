@@ -111,7 +111,7 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 		if more, of, why := badRequests(c, whole); bad <= allowed && more > of { // such as timeouts after the windows
 			bad, allowed, reason = more, of, why
 		}
-		if limit := t.responseTime(c); bad <= allowed && ratesearch.Grows(means(windows, c.Of), size, limit) {
+		if limit := t.responseTime(c); bad <= allowed && ratesearch.Grows(means(windows, c), size, limit) {
 			bad, reason = step.Requests, "response times keep growing"
 		}
 		if bad > allowed && row.Reason == "" {
@@ -149,6 +149,15 @@ func badRequests(c *threshold.Condition, measured *series.Measured) (bad, allowe
 			}
 		}
 	}
+	if c.Iteration {
+		counts, latency = stats.Counts{}, &stats.Sketch{}
+		for _, t := range measured.Totals() {
+			if t.Tally.HasIterations() && c.Of.Includes(t.Datacenter, t.Workflow) {
+				counts, _ = counts.Add(t.Tally.Counts) // cannot overflow: the gate has made the same sum
+				latency.Merge(&t.Tally.Measures.Latency)
+			}
+		}
+	}
 	requests := float64(counts.Measured())
 	switch c.Figure {
 	case threshold.Quantile:
@@ -176,16 +185,17 @@ func badRequests(c *threshold.Condition, measured *series.Measured) (bad, allowe
 	return bad, allowed, reason
 }
 
-// means returns the average response time of a part of the job in each window.
-func means(windows []stats.Window, of threshold.Part) (all []time.Duration) {
+// means returns the average time of a criterion's requests or iterations in each window.
+func means(windows []stats.Window, c *threshold.Condition) (all []time.Duration) {
 	for i := range windows {
 		var sum stats.Sketch
 		for j := range windows[i].Parts {
-			p := &windows[i].Parts[j]
-			inWorkflow := of.Workflow == "" || of.Workflow == p.Workflow
-			if inWorkflow && (of.Datacenter == "" || of.Datacenter == p.Datacenter) {
-				requests := p.Tally.InRequests()
-				sum.Merge(&requests.Measures.Latency)
+			switch p := &windows[i].Parts[j]; {
+			case !c.Of.Includes(p.Datacenter, p.Workflow):
+			case !c.Iteration:
+				sum.Merge(new(p.Tally.InRequests().Measures.Latency))
+			case p.Tally.HasIterations():
+				sum.Merge(&p.Tally.Measures.Latency)
 			}
 		}
 		if sum.Count() > 0 {

@@ -66,6 +66,9 @@ func SoFar(t threshold.Set, course *series.Recorder, totals *measured.Totals) (a
 // tolerance late shows a stall of the load generator.
 func JudgeStep(c *threshold.Condition, measured *series.Measured, tolerance time.Duration) results.Threshold {
 	f := recent(c.Of, measured)
+	if c.Iteration {
+		f = ofIterations(c.Of, measured)
+	}
 	return f.judgeSoFar(c, &threshold.Set{SendLagP99: tolerance})
 }
 
