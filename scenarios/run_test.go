@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/simlib/story"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
@@ -17,6 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/simtest"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -79,8 +82,8 @@ func TestOnlyTheNetworkDelaysAStop(t *testing.T) {
 	require.Equal(t, []invariant.Period{{From: 5 * time.Second, Until: 17 * time.Second}}, h.expected().Blocked)
 }
 
-// playPlan plays the plainest plan of a duration after a change, and returns the outcome and the run.
-func playPlan(settings check.Settings, duration float64, change func(*runPlan)) (o explore.Outcome, u *userRun) {
+// plannedRun returns a scenario that plays the plainest plan of a duration after a change. It stores the run in u.
+func plannedRun(duration float64, change func(*runPlan), u **userRun) *Scenario {
 	sc := (&Scenario{Family: generatedFamily}).drawnFrom(nil)
 	sc.Family, sc.Vary = "", func(s *Stage) {
 		var p *runPlan
@@ -90,18 +93,45 @@ func playPlan(settings check.Settings, duration float64, change func(*runPlan)) 
 		p.file.WarmUp = 0
 		change(p)
 		s.prepareRun(p)
-		u = s.user
+		*u = s.user
 	}
-	return check.Execute(settings, sc.Play), u
+	return sc
 }
 
+// playPlan returns the outcome of a plannedRun, and the run.
+func playPlan(settings check.Settings, duration float64, change func(*runPlan)) (o explore.Outcome, u *userRun) {
+	o = check.Execute(settings, plannedRun(duration, change, &u).Play)
+	return o, u
+}
+
+// mustPlayPlan plays one fixed schedule of a plannedRun. A failure gets a report and a replay file.
 func mustPlayPlan(t *testing.T, duration float64, change func(*runPlan)) (exitCode int) {
 	t.Helper()
-	o, u := playPlan(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, duration, change)
-	if f := o.Failure; f != nil { // The plan has default choices only, so running the test again repeats it.
-		t.Fatalf("%s, at step %d:\n%s", f.Key, f.Step, f.Message)
+	var u *userRun
+	isOK := t.Run("plan", func(t *testing.T) {
+		simtest.ExhaustWith(t, simtest.ExhaustOptions{Most: 1, Partial: true}, plannedRun(duration, change, &u).Play)
+	})
+	if !isOK || u == nil { // A replay of another plan of the test leaves this one out.
+		t.SkipNow()
 	}
 	return u.exitCode
+}
+
+// A request in flight was not sent late, so only the worker's own check reveals that it has met a stall.
+func TestAShortStallOfAWorkerIsNotBlamedOnTheTarget(t *testing.T) {
+	for _, model := range []generate.Model{generate.ConstantRate, generate.BusyUsers} {
+		codes := map[int]int{}
+		for _, at := range []float64{1, 1.06, 1.12, 1.19} {
+			codes[mustPlayPlan(t, 2, func(p *runPlan) {
+				f := p.file
+				f.Model, f.Window, f.MaxDelay = model, stats.DefaultConfig().Size, 100*time.Millisecond
+				f.Thresholds = []generate.Threshold{{Figure: generate.Named("max"), Limit: 190}}
+				p.target.Latency, p.faults = 80*time.Millisecond, []fault{faultAt(workerPause, at, 0.2)}
+			})]++
+		}
+		require.Zero(t, codes[exitcode.Failed], "%q: %v", model, codes)
+		require.NotZero(t, codes[exitcode.Unreliable], "%q: %v", model, codes)
+	}
 }
 
 func TestALateStartFailsNoHealthyTarget(t *testing.T) {
@@ -158,6 +188,7 @@ func TestAReportListsTheFaultsOfAScript(t *testing.T) {
 	text := story.Story{Outcome: o}.Text()
 	require.Contains(t, text, "the gate's disk is full for 2s")
 	require.Contains(t, text, "the manager rejects entries, for 3s, near w-a1")
+	require.Contains(t, text, "the backpressure level of this worker is REJECT")
 }
 
 // The gate's clock lacks the suspension, and only the manager knows how much of the plan has passed.

@@ -12,7 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
@@ -133,6 +135,22 @@ func exits(expected *Expected) func(*plot) {
 		passed := &results.Document{Requests: 1, Thresholds: []results.Threshold{{}}}
 		p.exits = append(p.exits, exit{Expected: expected, file: file, job: "j1", document: passed})
 	}
+}
+
+func TestFalseVerdictsDifferByTheirFigureAndExitCode(t *testing.T) {
+	wording := func(figure string, code int, limit float64) string {
+		failure := plant(topo.Shape{}, TrueVerdict, func(p *plot) {
+			exits(&Expected{})(p)
+			x := p.exits[0]
+			x.file.Thresholds[0].Figure, x.file.Thresholds[0].Limit = generate.Named(figure), limit
+			x.document.ExitCode = code
+		})
+		return findings.Wording(failure.Message)
+	}
+	first := wording("p95", exitcode.OK, 1)
+	require.Equal(t, first, wording("p95", exitcode.OK, 2))
+	require.NotEqual(t, first, wording("errors", exitcode.OK, 1))
+	require.NotEqual(t, first, wording("p95", exitcode.Failed, 1))
 }
 
 // Each invariant is held alone, through the views by which a scenario holds it. The reference model needs real
