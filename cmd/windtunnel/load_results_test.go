@@ -1,12 +1,10 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -30,10 +28,6 @@ func TestAGateKeepsResults(t *testing.T) {
 	require.Zero(t, code, "%s%s", said, problems)
 	own, err := results.Read(out)
 	require.NoError(t, err)
-	require.Eventually(t, func() bool {
-		_, err := os.Stat(filepath.Join(kept, own.Job+".json"))
-		return err == nil
-	}, time.Minute, 50*time.Millisecond)
 
 	code, said, problems = windtunnel(t, "results", "--gate", at)
 	require.Zero(t, code, problems)

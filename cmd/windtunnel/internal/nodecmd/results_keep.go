@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/loadtest/archive"
 	"github.com/windtunnel/windtunnel/internal/loadtest/observe"
 )
@@ -22,11 +23,32 @@ type resultsFlags struct {
 }
 
 // open opens the directory. Without the flag it returns nil.
-func (f resultsFlags) open(log *slog.Logger) (*archive.Archive, error) {
+func (f resultsFlags) open(log *slog.Logger) (*keptResults, error) {
 	if f.Results == "" {
 		return nil, nil
 	}
-	return archive.Open(f.Results, archive.Limits{Age: f.ResultsFor, Bytes: int64(f.ResultsSize) << 20}, log)
+	kept, err := archive.Open(f.Results, archive.Limits{Age: f.ResultsFor, Bytes: int64(f.ResultsSize) << 20}, log)
+	return &keptResults{kept, make(chan chan struct{})}, err
+}
+
+// keptResults is the archive of a gate, whose list includes the jobs that have just ended.
+type keptResults struct {
+	*archive.Archive
+	rounds chan chan struct{} // asks keepResults for a round, after which it closes the channel that it has received
+}
+
+// List implements gate.Results. It waits for at most keepInterval until the due results are stored.
+func (k *keptResults) List() []protocol.KeptResult {
+	done, timeout := make(chan struct{}), time.After(keepInterval)
+	select {
+	case k.rounds <- done:
+		select {
+		case <-done:
+		case <-timeout:
+		}
+	case <-timeout:
+	}
+	return k.Archive.List()
 }
 
 // resultKeeper stores the results of a gate's ended jobs. It reads each result like a client that follows the job, so
@@ -56,7 +78,7 @@ const (
 
 // keepResults stores results until ctx ends.
 func keepResults(
-	ctx context.Context, c *remote.Process, g *gate.Gate, at core.Address, kept *archive.Archive, log *slog.Logger,
+	ctx context.Context, c *remote.Process, g *gate.Gate, at core.Address, kept *keptResults, log *slog.Logger,
 ) {
 	gateClient, stop, err := c.StartClient(at, c.Logger(false), 0)
 	if err != nil {
@@ -64,15 +86,19 @@ func keepResults(
 		return
 	}
 	defer stop()
-	k := &resultKeeper{gate: g, kept: kept, client: gateClient.Client, log: log}
+	k := &resultKeeper{gate: g, kept: kept.Archive, client: gateClient.Client, log: log}
 	ticker := time.NewTicker(keepInterval)
 	defer ticker.Stop()
+	k.round(ctx)
 	for {
-		k.round(ctx)
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
+			k.round(ctx)
+		case done := <-kept.rounds:
+			k.round(ctx)
+			close(done)
 		}
 	}
 }
