@@ -19,11 +19,13 @@ import (
 // first workflow is times slower.
 func journeys(random *rand.Rand, slower float64, workflows ...string) *results.Document {
 	e := outcome.Ending{
-		Result: &protocol.JobResult{State: protocol.JobCompleted}, Course: series.New(series.Config{Window: time.Second}),
+		Result: &protocol.JobResult{State: protocol.JobCompleted},
+		Course: series.New(series.Config{Window: time.Second}),
 	}
 	for _, name := range workflows {
 		e.Result.Workflows = append(e.Result.Workflows, protocol.WorkflowResult{Workflow: name})
-		e.Plan = append(e.Plan, results.Plan{Workflow: name, StepTags: map[string]results.Tags{"pay": {"team": "bank"}}})
+		tags := map[string]results.Tags{"pay": {"team": "bank"}}
+		e.Plan = append(e.Plan, results.Plan{Workflow: name, StepTags: tags})
 	}
 	for k := range int64(60) {
 		window := stats.Window{K: 1000 + k, Revision: 1}

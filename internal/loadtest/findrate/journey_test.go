@@ -40,7 +40,8 @@ func TestAStepIsJudgedByTheTimesOfItsIterations(t *testing.T) {
 		return all
 	})
 	for text, want := range map[string]string{
-		"p95 < 1s": results.StepHolds, "iteration_p95 < 1s": results.StepExceeds, "iteration_p95 < 3s": results.StepHolds,
+		"p95 < 1s": results.StepHolds, "iteration_p95 < 1s": results.StepExceeds,
+		"iteration_p95 < 3s": results.StepHolds,
 	} {
 		c, err := jobfile.ParseCondition(text)
 		require.NoError(t, err)
