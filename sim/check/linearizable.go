@@ -30,10 +30,11 @@ const (
 // Linearizable reports whether model can explain the history. A register, store or queue of package model whose
 // written values differ is judged in O(n log n) steps. Otherwise it first tries the order in which operations were
 // observed to take effect, in time proportional to the length of the history. Only if that fails does it call
-// porcupine, which searches for an order. timeout limits porcupine, in real time; zero means no limit. With a
+// porcupine, which searches for an order. timeout limits the search, in real time; zero means no limit. With a
 // negative timeout [linear.Decide] searches instead, which has a budget of steps and copes with many operations
-// without a response. Call it outside a World, after its run. If the model panics, Linearizable panics on the
-// caller's goroutine, and names the model's line.
+// without a response. A history of thousands of operations gets that search first, and porcupine only if it remains
+// undecided; each has the timeout. Call Linearizable outside a World, after its run. If the model panics, Linearizable
+// panics on the caller's goroutine, and names the model's line.
 func Linearizable(model porcupine.Model, h *History, timeout time.Duration) Judgement {
 	judgement, panicked := h.judge(model, timeout)
 	if panicked != nil {
@@ -63,13 +64,27 @@ func (h *History) judge(model porcupine.Model, timeout time.Duration) (Judgement
 		judgement = linear.Decide(model, operations)
 		panicked = guard.failure
 	default:
-		judgement = judgementOf(porcupine.CheckOperationsTimeout(model, operations, timeout))
+		judgement = searchWithin(model, operations, timeout)
 		panicked = guard.caught()
 	}
 	if panicked != nil && judgement != Illegal {
 		return Unknown, panicked
 	}
 	return judgement, nil
+}
+
+// longHistory is the length from which porcupine takes much memory: each of its steps keeps a bit for each operation.
+const longHistory = 2000
+
+func searchWithin(model porcupine.Model, operations []porcupine.Operation, timeout time.Duration) Judgement {
+	if len(operations) >= longHistory {
+		began := time.Now()
+		isLate := func() bool { return timeout > 0 && time.Since(began) > timeout }
+		if judgement := linear.DecideUntil(model, operations, isLate); judgement != Unknown {
+			return judgement
+		}
+	}
+	return judgementOf(porcupine.CheckOperationsTimeout(model, operations, timeout))
 }
 
 func judgementOf(result porcupine.CheckResult) Judgement {

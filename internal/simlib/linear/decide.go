@@ -21,12 +21,19 @@ const (
 // Its budget is about four million steps of the model, not a time, so a history always has the same judgement. Beyond
 // that it returns explore.Undecided.
 func Decide(model porcupine.Model, operations []porcupine.Operation) explore.Judgement {
-	return decide(model, operations, decideTrials+trialsPerOperation*len(operations))
+	return DecideUntil(model, operations, nil)
 }
 
-func decide(original porcupine.Model, operations []porcupine.Operation, trials int) explore.Judgement {
+// DecideUntil is Decide, but also gives up as soon as isLate returns true. Its memory grows in proportion to the
+// history, and that of porcupine with the square.
+func DecideUntil(model porcupine.Model, operations []porcupine.Operation, isLate func() bool) explore.Judgement {
+	return decide(model, operations, decideTrials+trialsPerOperation*len(operations), isLate)
+}
+
+func decide(original porcupine.Model, operations []porcupine.Operation, trials int, isLate func() bool,
+) explore.Judgement {
 	m := newModel(original)
-	m.left, m.deadCost = trials, trialsPerDeadState
+	m.left, m.deadCost, m.isLate = trials, trialsPerDeadState, isLate
 	for _, part := range partsOf(original, operations) {
 		s := m.newSearch(pendingAsOptional(part))
 		s.furthest = never // turns off recordProgress: Decide needs only the verdict

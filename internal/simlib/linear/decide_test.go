@@ -105,6 +105,8 @@ func TestAHistoryBeyondTheBudgetIsUndecided(t *testing.T) {
 		history = append(history,
 			porcupine.Operation{Input: model.Enqueue[int]{Value: i}, Output: check.NoAnswer{}, Return: math.MaxInt64})
 	}
-	require.Equal(t, explore.Undecided, linear.DecideWithin(model.Queue[int](), history, 10_000))
-	require.Equal(t, explore.NotLinearizable, linear.DecideWithin(model.Queue[int](), history[:4], 10_000))
+	require.Equal(t, explore.Undecided, linear.DecideWithin(model.Queue[int](), history, 10_000, nil))
+	require.Equal(t, explore.NotLinearizable, linear.DecideWithin(model.Queue[int](), history[:4], 10_000, nil))
+	isLate := func() bool { return true }
+	require.Equal(t, explore.Undecided, linear.DecideUntil(model.Queue[int](), history[:4], isLate))
 }

@@ -132,7 +132,8 @@ func respond(j explore.Judged, i int, output any) {
 	j.Operations[i].Output, j.Checked[i].Output = output, output
 }
 
-// smallHistory returns a history in which up to two responses are changed or exchanged.
+// smallHistory returns a history in which up to two responses are changed or exchanged. Porcupine tries each order of
+// the enqueues without a response, so with more than ten operations a few histories would take most of a test's time.
 func smallHistory(random *rand.Rand, isQueue bool) (workload, explore.Judged) {
 	oneOf := func(values ...int) int { return values[random.IntN(len(values))] }
 	w := workload{
@@ -301,7 +302,8 @@ func TestAChangedModelIsNotJudgedAsTheOriginal(t *testing.T) {
 	history := []porcupine.Operation{{Input: model.Dequeue{}, Output: model.Some(1), Call: 1, Return: 2}}
 	require.Equal(t, explore.NotLinearizable, linear.DecideBySorting(model.Queue[int](), history))
 	filled := model.Queue[int]()
-	filled.Init = func() any { return []int{1} }
+	_, one := filled.Step(filled.Init(), model.Enqueue[int]{Value: 1}, nil)
+	filled.Init = func() any { return one }
 	for _, m := range []porcupine.Model{wrapped(model.Queue[int]()), filled, {}} {
 		assert.Equal(t, explore.Undecided, linear.DecideBySorting(m, history))
 	}

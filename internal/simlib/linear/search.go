@@ -17,7 +17,13 @@ type model struct {
 	left     int     // trials left
 	deadCost int     // trials that it costs to remember a state, which bounds the memory
 	sorter   *sorter // if it is not nil, it replaces the search, and each operation that it sorts costs a trial
+
+	isLate func() bool // takes the remaining trials if it returns true; may be nil
 }
+
+// maxPlaced is the longest order that is searched. Each operation takes a few hundred bytes of the stack, and Go ends a
+// program whose stack reaches 1 GB.
+const maxPlaced = 1 << 19
 
 func newModel(original porcupine.Model) *model {
 	m := &model{Model: original, left: maxTrials}
@@ -180,6 +186,9 @@ func (s *search) ignores(op *operation, after any, last *pending) bool {
 
 // placeThenRest places an operation and then all others. If that fails, it places nothing.
 func (s *search) placeThenRest(e *entry, after any, placed *pending) bool {
+	if len(s.placed) == maxPlaced || s.isLate != nil && s.isLate() {
+		s.left = -1
+	}
 	if s.left < 0 {
 		return false
 	}

@@ -18,14 +18,14 @@ func Log[V comparable]() porcupine.Model {
 			last := state.(*record[V])
 			switch in := input.(type) {
 			case Append[V]:
-				return matches(output, last.length()), &record[V]{last, last.length(), in.Value}
+				return matches(output, last.length()), last.append(in.Value)
 			case ReadFrom:
 				values, answered := output.([]V)
 				return lost(output) || answered && last.reads(in, values), last
 			}
 			return false, last
 		},
-		Equal:             func(a, b any) bool { return a.(*record[V]).equal(b.(*record[V])) },
+		Equal:             func(a, b any) bool { return equalLogs(a.(*record[V]), b.(*record[V])) },
 		DescribeOperation: describe,
 		DescribeState: func(state any) string {
 			return fmt.Sprintf("%d records", state.(*record[V]).length())
@@ -36,6 +36,7 @@ func Log[V comparable]() porcupine.Model {
 // record is a log, represented by its last record. Logs share their common prefix, so that an append is cheap.
 type record[V comparable] struct {
 	before   *record[V]
+	jump     *record[V] // an earlier record, by which prefix takes O(log n) steps
 	position int
 	value    V
 }
@@ -47,6 +48,27 @@ func (r *record[V]) length() int {
 	return r.position + 1
 }
 
+// append returns a longer log. Its jumps form a skew-binary list (Myers, "An applicative random-access stack", 1983).
+func (r *record[V]) append(value V) *record[V] {
+	next := &record[V]{before: r, jump: r, position: r.length(), value: value}
+	if r != nil && r.jump != nil && r.length()-r.jump.length() == r.jump.length()-r.jump.jump.length() {
+		next.jump = r.jump.jump
+	}
+	return next
+}
+
+// prefix returns the log of the first n records.
+func (r *record[V]) prefix(n int) *record[V] {
+	for r.length() > n {
+		if r.jump.length() >= n {
+			r = r.jump
+		} else {
+			r = r.before
+		}
+	}
+	return r
+}
+
 // reads reports whether values is the correct result of the read.
 func (r *record[V]) reads(in ReadFrom, values []V) bool {
 	want := max(r.length()-in.From, 0)
@@ -56,20 +78,21 @@ func (r *record[V]) reads(in ReadFrom, values []V) bool {
 	if in.From < 0 || len(values) != want {
 		return false
 	}
-	end := in.From + want
-	for ; r != nil && r.position >= in.From; r = r.before {
-		if r.position < end && r.value != values[r.position-in.From] {
+	for r = r.prefix(in.From + want); r.length() > in.From; r = r.before {
+		if r.value != values[r.position-in.From] {
 			return false
 		}
 	}
 	return true
 }
 
-func (r *record[V]) equal(s *record[V]) bool {
-	if r.length() != s.length() {
-		return false
-	}
-	for ; r != s; r, s = r.before, s.before {
+func equalLogs[V comparable](r, s *record[V]) bool {
+	return r.length() == s.length() && endAlike(r, s, r.length())
+}
+
+// endAlike reports whether two logs have the same last n values.
+func endAlike[V comparable](r, s *record[V], n int) bool {
+	for ; n > 0 && r != s; r, s, n = r.before, s.before, n-1 {
 		if r.value != s.value {
 			return false
 		}

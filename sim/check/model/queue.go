@@ -2,7 +2,6 @@ package model
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/anishathalye/porcupine"
 
@@ -17,11 +16,11 @@ import (
 // A history of any length is judged if all enqueued values differ. If they repeat, a few dozen concurrent enqueues can
 // be too many, unless you record the effects of all operations (check.Operation.TookEffect).
 func Queue[V comparable]() porcupine.Model {
-	queue := linear.Object{
+	object := linear.Object{
 		IsQueue: true,
 		Blank: func(initial any) (any, bool) {
-			queued, ok := initial.([]V)
-			return None[V](), ok && len(queued) == 0
+			q, ok := initial.(queue[V])
+			return None[V](), ok && q.length == 0
 		},
 		Access: func(input, output any) linear.Access {
 			switch in := input.(type) {
@@ -33,24 +32,42 @@ func Queue[V comparable]() porcupine.Model {
 			return linear.Access{}
 		},
 	}
-	return queue.Declare(porcupine.Model{
-		Init: func() any { return []V(nil) },
+	return object.Declare(porcupine.Model{
+		Init: func() any { return queue[V]{} },
 		Step: func(state, input, output any) (bool, any) {
-			queued := state.([]V)
+			q := state.(queue[V])
 			switch in := input.(type) {
 			case Enqueue[V]:
-				return noOutput(output), append(slices.Clip(queued), in.Value)
+				return noOutput(output), queue[V]{q.log.append(in.Value), q.length + 1}
 			case Dequeue:
-				if len(queued) == 0 {
-					return matches(output, None[V]()), queued
+				if q.length == 0 {
+					return matches(output, None[V]()), state
 				}
-				return matches(output, Some(queued[0])), queued[1:]
+				first := q.log.prefix(q.log.length() - q.length + 1)
+				return matches(output, Some(first.value)), queue[V]{q.log, q.length - 1}
 			}
-			return false, queued
+			return false, state
 		},
-		Equal:             func(a, b any) bool { return slices.Equal(a.([]V), b.([]V)) },
+		Equal: func(a, b any) bool {
+			p, q := a.(queue[V]), b.(queue[V])
+			return p.length == q.length && endAlike(p.log, q.log, q.length)
+		},
 		DescribeOperation: describe,
 	})
+}
+
+// queue is the state of a Queue: the last values of a log, so that no operation copies them.
+type queue[V comparable] struct {
+	log    *record[V]
+	length int
+}
+
+func (q queue[V]) String() string {
+	values := make([]V, q.length)
+	for i, r := q.length-1, q.log; i >= 0; i, r = i-1, r.before {
+		values[i] = r.value
+	}
+	return fmt.Sprint(values)
 }
 
 // Enqueue adds a value at the end.
