@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/jobspec"
 )
 
 // entities returns n schemas, each made of the references to all others by a template.
@@ -46,6 +48,32 @@ func TestSchemasExpandWithinLimits(t *testing.T) {
 		requireNote(t, file, c.note)
 		parse(t, file)
 	}
+}
+
+func TestBodiesBeyondTheLimitsLeaveTheOtherOperations(t *testing.T) {
+	var fields []string
+	for i := range 4096 {
+		fields = append(fields, fmt.Sprint("field", i))
+	}
+	post := func(media string) string { return "{post: {requestBody: {content: {application/json: " + media + "}}}}" }
+	a, err := readOpenAPI([]byte("{openapi: 3.0.0, paths: {/large: "+
+		post("{schema: {required: ["+strings.Join(fields, ",")+"]}}")+", /small: "+post("{example: {item: tea}}")+"}}"),
+		"a.yaml")
+	require.NoError(t, err)
+	convert := func() string {
+		j := &job{shared: true}
+		a.addOperations(j)
+		require.NoError(t, a.files.err)
+		require.Len(t, j.requests, 2)
+		return string(j.text())
+	}
+	text := convert()
+	require.Contains(t, text, "no value was found within the limits")
+	require.Contains(t, text, `{"item":"tea"}`)
+	require.Less(t, a.totalSteps, maxTotalSteps/jobspec.MaxWorkflows, "a job has room for that many such bodies")
+
+	a.totalSteps = maxTotalSteps + 1
+	require.Contains(t, convert(), "the values before it have used up the limit")
 }
 
 func TestInputOverALimitIsRefused(t *testing.T) {

@@ -340,11 +340,15 @@ func (g *generator) checkObject(schema, k *node, v *value) verdict {
 			}
 		}
 	case "required":
+		present := make(map[string]bool, len(v.children))
+		for _, property := range v.children {
+			present[property.key] = true
+		}
 		for _, name := range k.children {
 			if !g.spend(1) {
 				return verdict{fitUnknown, k}
 			}
-			if v.property(name.scalar) == nil && !g.isReadOnly(schema.peek("properties").peek(name.scalar)) {
+			if !present[name.scalar] && !g.isReadOnly(schema.peek("properties").peek(name.scalar)) {
 				return verdict{fitNever, k}
 			}
 		}

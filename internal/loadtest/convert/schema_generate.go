@@ -31,6 +31,7 @@ type generator struct {
 	// The state of one attempt.
 	steps         int
 	optionalDepth int
+	nextDepth     int       // the highest optionalDepth that would leave out a property of this attempt; -1 if none
 	ancestors     [][]*node // the schemas of the values that contain the current one
 }
 
@@ -47,16 +48,16 @@ type goal struct {
 // generate returns a value for a parameter or body, and notes in r what may be wrong with it. It returns nil if there
 // is none within the limits. what names it in comments.
 func (g *generator) generate(r *request, what string, want goal) *value {
-	for g.optionalDepth = maxOptionalDepth; g.optionalDepth >= 0; g.optionalDepth-- {
+	for g.optionalDepth = maxOptionalDepth; g.optionalDepth >= 0; g.optionalDepth = g.nextDepth {
 		if g.totalSteps > maxTotalSteps {
-			g.files.fail(fmt.Errorf("%w: its schemas need more than %d steps: remove operations from it", errTooLarge,
-				maxTotalSteps))
+			r.note("not taken over: %s, because the values before it have used up the limit of %d steps",
+				what, maxTotalSteps)
 			return nil
 		}
-		g.steps = 0
+		g.steps, g.nextDepth = 0, -1
 		v, result := g.search(want)
 		limit := maxOptionalBytes
-		if g.optionalDepth == 0 {
+		if g.nextDepth < 0 {
 			limit = maxValueBytes
 		}
 		if v != nil && g.steps <= maxValueSteps && len(v.json(literal, true)) <= limit {
@@ -418,7 +419,10 @@ func (g *generator) objects(all []*node, tags map[string]string) []*value {
 		var result verdict
 		if tag := tags[name]; tag != "" {
 			v = &value{kind: kindString, text: tag}
-		} else if required[name] || count < least || count < most && len(g.ancestors) < g.optionalDepth {
+		} else if required[name] || count < least {
+			v, result = g.child(want)
+		} else if count < most && len(g.ancestors) < g.optionalDepth {
+			g.nextDepth = max(g.nextDepth, len(g.ancestors))
 			v, result = g.child(want)
 		}
 		switch {
