@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/windtunnel/windtunnel/core/load/rows"
 )
 
 // row is a row with the line on which it starts.
@@ -24,6 +26,7 @@ func parseCSV(text string, options Options) (*File, error) {
 		return nil, err
 	}
 	file, found := &File{Columns: l.columns, HasTitles: l.hasTitles}, make(decimals, len(l.columns))
+	file.Rows = make([][]string, 0, len(body))
 	for _, r := range body {
 		values, err := l.values(r)
 		if err != nil {
@@ -119,6 +122,7 @@ func separatorOf(separator rune) string {
 // records returns the rows that are not empty. Spaces around a value are removed unless it is in quotes.
 func records(text string, separator rune, skipped int) (all []row, err error) {
 	lines := newLines(text)
+	all = make([]row, 0, min(len(lines.starts), rows.MaxRows))
 	reader := csv.NewReader(strings.NewReader(text))
 	reader.Comma, reader.FieldsPerRecord = separator, -1
 	reader.TrimLeadingSpace = separator != '\t' // with tabs, trimming would remove empty values
@@ -167,7 +171,7 @@ type lines struct {
 }
 
 func newLines(text string) *lines {
-	l := &lines{text, []int{0}}
+	l := &lines{text, make([]int, 1, 1+strings.Count(text, "\n"))}
 	for i := range len(text) {
 		if text[i] == '\n' {
 			l.starts = append(l.starts, i+1)

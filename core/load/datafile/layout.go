@@ -17,8 +17,11 @@ type layout struct {
 	width int
 }
 
-// values returns the values of a row, one for every column.
+// values returns the values of a row, one for every column. They may share memory with the row.
 func (l layout) values(r row) ([]string, error) {
+	if len(l.kept) == l.width && len(r.values) == len(l.columns) {
+		return r.values, nil
+	}
 	values := make([]string, len(l.columns)) // spreadsheets may leave out empty values at the end
 	if len(l.kept) == l.width {
 		if surplus := r.values[min(len(r.values), len(values)):]; !blank(surplus) {

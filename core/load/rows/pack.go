@@ -43,6 +43,9 @@ func Pack(columns []string, rows [][]string, needed func(column string) bool) (T
 			if _, err := compressor.Write(value); err != nil {
 				return t, err
 			}
+			if packed.Len() > MaxPacked {
+				return t, fmt.Errorf("its values compress to more than %d bytes: split the file", MaxPacked)
+			}
 		}
 	}
 	if err := compressor.Close(); err != nil {

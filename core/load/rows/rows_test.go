@@ -2,6 +2,7 @@ package rows_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -121,4 +122,9 @@ func TestATableOutOfBoundsIsRefused(t *testing.T) {
 	}
 	_, err := rows.Pack([]string{"a"}, [][]string{{strings.Repeat("x", rows.MaxText+1)}}, nil)
 	require.ErrorContains(t, err, "more than 16777216 bytes")
+
+	noise := make([]byte, 2*rows.MaxPacked)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
+	_, err = rows.Pack([]string{"a"}, [][]string{{string(noise)}, nil}, nil) // It must stop before the second row.
+	require.ErrorContains(t, err, "compress to more than 2097152 bytes")
 }

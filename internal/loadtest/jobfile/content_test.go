@@ -166,3 +166,12 @@ func TestAFileInAJobIsNotTheStandardInput(t *testing.T) {
 		require.ErrorContains(t, err, "must be the path of a file, not the standard input", http)
 	}
 }
+
+func TestABodyFileOverTheLimitIsRefusedWithItsKeyAndSize(t *testing.T) {
+	folder := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "film"), nil, 0o600))
+	require.NoError(t, os.Truncate(filepath.Join(folder, "film"), 300<<20))
+	_, err := Parse(filepath.Join(folder, "job.yaml"), []byte("name: a\ntarget: http://127.0.0.1:8080\n"+
+		"workflows: [{name: a, rate: 1/s, duration: 1s, http: {body_file: film}}]"))
+	require.Regexp(t, `http.body_file: .*film has 300 MiB: must be at most 256 MiB`, err.Error())
+}

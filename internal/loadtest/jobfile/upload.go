@@ -1,6 +1,7 @@
 package jobfile
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -66,9 +67,18 @@ func readUpload(name string) (u load.Upload, err error) {
 		return u, err
 	}
 	defer file.Close()
-	if u.Content, err = io.ReadAll(io.LimitReader(file, load.MaxUpload+1)); err != nil {
+	info, err := file.Stat()
+	if err != nil {
 		return u, err
 	}
+	if info.Size() > load.MaxUpload {
+		return u, fmt.Errorf("%s has %d MiB: must be at most %d MiB", name, (info.Size()-1)>>20+1, load.MaxUpload>>20)
+	}
+	content := bytes.NewBuffer(make([]byte, 0, info.Size()+bytes.MinRead))
+	if _, err := content.ReadFrom(io.LimitReader(file, load.MaxUpload+1)); err != nil { // A pipe has no size.
+		return u, err
+	}
+	u.Content = content.Bytes()
 	if len(u.Content) > load.MaxUpload {
 		return u, fmt.Errorf("%s is too large: must be at most %d MiB", name, load.MaxUpload>>20)
 	}
