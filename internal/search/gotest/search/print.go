@@ -31,12 +31,24 @@ func (e *Engine) printCounts() {
 	if parts := e.result.subtestCoverage(); e.env.Verbose || parts.Searched < parts.All() {
 		e.env.printf("%s", e.result.describeSubtests())
 	}
-	line := fmt.Sprintf("%s of %s in %v from base seed %d", textfmt.Plural(e.scheduler.watch.runs, "run"),
+	line := fmt.Sprintf("%s of %s in %v from base seed %d", describeRuns(e.scheduler.watch.runs, e.result.Tests),
 		textfmt.Plural(e.result.Searched(), noun), e.scheduler.took.Round(time.Second), e.env.Base)
 	if flags := e.promisingFlags(); !e.env.Verbose && len(flags) > 0 {
 		line += "; not tried: " + strings.Join(flags, ", ")
 	}
 	e.env.printf("%s\n", line)
+}
+
+// describeRuns counts the random runs, and the orders that were enumerated beside them.
+func describeRuns(random int, tests []Searchable) string {
+	orders := 0
+	for _, t := range tests {
+		orders += t.Orders.Count
+	}
+	if orders == 0 {
+		return textfmt.Plural(random, "run")
+	}
+	return textfmt.Plural(orders, "order") + " and " + textfmt.Plural(random, "random run")
 }
 
 var timerCalls = []string{"time.Sleep", "time.After", "time.AfterFunc", "time.NewTimer", "time.NewTicker", "time.Tick"}

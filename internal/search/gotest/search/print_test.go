@@ -42,3 +42,9 @@ func TestLongDelaysAreSuggestedForAPackageWithTimers(t *testing.T) {
 	e.roster.tests["a.TestA"] = run.Test{Package: gotest.Package{Folder: folder}}
 	require.Equal(t, []string{"--long-delays"}, e.promisingFlags())
 }
+
+func TestTheCountOfRunsIncludesTheOrders(t *testing.T) {
+	groups := []Searchable{{Orders: Orders{Count: 1200}}, {Orders: Orders{Count: 25}}, {}}
+	require.Equal(t, "1225 orders and 1 random run", describeRuns(1, groups))
+	require.Equal(t, "3 runs", describeRuns(3, groups[2:]))
+}
