@@ -23,7 +23,13 @@ func TestReplayOfATestsFailureRunsItsTest(t *testing.T) {
 		"func TestDeposits(t *testing.T) {}\n\n" +
 		`func TestAll(t *testing.T) { simtest.Budget(t, o, []simtest.Scenario{{Name: "overdraft"}}) }`
 	require.NoError(t, os.WriteFile("bank/bank_test.go", []byte(test), 0o600))
-	require.NoError(t, os.WriteFile("go", []byte("#!/bin/sh\nprintf '[%s]' \"$@\"\nexit 1\n"), 0o700))
+	const goCommand = `#!/bin/sh
+printf '[%s]' "$@"
+for last; do :; done
+case $4 in *unfollowed*) echo '{"unfollowed": true}' >"${last#-sim.report=}" ;; esac
+exit 1
+`
+	require.NoError(t, os.WriteFile("go", []byte(goCommand), 0o700))
 	t.Setenv("PATH", folder+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	for _, c := range []struct {
 		scenario string
@@ -41,6 +47,7 @@ func TestReplayOfATestsFailureRunsItsTest(t *testing.T) {
 			"TestDeposits", []string{"--explain", "--trace", "page.html", "--export", "chrome=run.json"}, 1,
 			"[-sim.explain][-sim.trace=" + folder + "/page.html][-sim.export=chrome=" + folder + "/run.json]",
 		},
+		{"TestDeposits/unfollowed", nil, 3, "[-sim.report="},
 		{"overdraft", nil, 1, "\n[test][./bank][-run][^TestAll$][-sim.replay=FILE]"},
 		{"TestElsewhere", nil, 2, "\n  go test PACKAGE -run '^TestElsewhere$' -sim.replay=FILE\n"},
 		{"zombies", nil, 2, "the stored failure: once\nif the scenario was one of windtunnel's own, release cd3ad208"},

@@ -65,7 +65,8 @@ func TestExhaustReportsAFailureThatReplays(t *testing.T) {
 	assert.False(t, passed)
 	assert.Contains(t, output, "replayed: identical\n")
 	output, passed = goTest(t, folder, "torn,fixed", run, replay)
-	assert.True(t, passed, output)
+	assert.False(t, passed, "the fixed code never asks for the recorded choice")
+	assert.Contains(t, output, "replayed: cannot tell")
 }
 
 func TestExhaustSaysThatItTriedEverything(t *testing.T) {

@@ -187,6 +187,7 @@ func (s *suite) replay(t *testing.T) {
 	if r.Verdict == explore.Gone {
 		if !r.Followed() {
 			fmt.Fprint(t.Output(), hints(t.Name(), vet.Divergence))
+			t.Error("the replay has no verdict; to confirm a fix, use windtunnel verify")
 		}
 		return
 	}

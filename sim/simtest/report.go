@@ -25,6 +25,8 @@ type reportLine struct {
 	Replayed *explore.FileFailure `json:"replayed,omitempty"`
 	// Similar is another failure that a similar schedule has had, if the replay passes.
 	Similar *explore.FileFailure `json:"similar,omitempty"`
+	// Unfollowed reports that the replay passes, but that its file no longer fits the code. The test then fails.
+	Unfollowed bool `json:"unfollowed,omitempty"`
 }
 
 // reportShrinking is the result of shrinking a failure.
@@ -61,6 +63,7 @@ func appendReport(f finding) error {
 // appendReplay appends the result of -sim.replay to the report file, if there is one. It counts as no run.
 func appendReplay(r findings.Replayed) error {
 	line := reportLine{Scenario: r.File.Scenario, Account: r.Account()}
+	line.Unfollowed = r.Verdict == explore.Gone && !r.Followed()
 	if r.Verdict == explore.Gone && r.Other != nil {
 		line.Similar = &r.Other.File.Failure
 	}

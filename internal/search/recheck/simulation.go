@@ -101,6 +101,8 @@ func (m *simulation) replay(ctx context.Context, kept findings.Kept) (a Answer) 
 	case checked != nil && cmp.Or(checked.Replayed, checked.Similar) != nil:
 		f := *verdict.CauseOf(explore.File{Failure: *cmp.Or(checked.Replayed, checked.Similar)})
 		a.add(f, m.session.isWanted(f), 0, "")
+	case checked != nil && checked.Unfollowed: // That fails the test, but is usual after a fix. The searches decide.
+		a.Account = checked.Account
 	case checked != nil:
 		a.Account, a.Problem = checked.Account, err
 	default:
@@ -168,6 +170,7 @@ type reportLine struct {
 	Runs              int
 	Account           account.Account
 	Replayed, Similar *explore.FileFailure
+	Unfollowed        bool
 }
 
 // run calls the test once, and returns its report of the scenario, or nil. The error has the output.

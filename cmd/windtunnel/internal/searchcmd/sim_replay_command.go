@@ -1,9 +1,12 @@
 package searchcmd
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -12,7 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
@@ -37,19 +42,34 @@ func (r *ReplayCommand) replaySimtest(c *console.Console, failure resolved) erro
 				"folder; replay it with\n  %s", r.Failure, command))
 	}
 	c.Printf("%s\n", command)
-	goTest := exec.CommandContext(c.Ctx, "go", args...)
+	folder, err := group.TempFolder("replay")
+	if err != nil {
+		return exitcode.With(exitcode.NotStarted, err)
+	}
+	defer scratch.Remove(folder)
+	report := filepath.Join(folder, "report.jsonl")
+	goTest := exec.CommandContext(c.Ctx, "go", append(args, "-sim.report="+report)...)
 	goTest.Stdout, goTest.Stderr = c.Out, c.Err
-	err := goTest.Run()
+	err = goTest.Run()
 	var exited *exec.ExitError
 	switch {
 	case c.Ctx.Err() != nil:
 		return exitcode.With(exitcode.Cancelled, nil)
+	case isUnfollowed(report):
+		return exitcode.With(exitcode.NotStarted, nil)
 	case errors.As(err, &exited):
 		return exitcode.With(exitcode.Failed, nil)
 	case err != nil:
 		return exitcode.With(exitcode.NotStarted, err)
 	}
 	return nil
+}
+
+// isUnfollowed reports whether a file of -sim.report says that a replay has no verdict.
+func isUnfollowed(report string) bool {
+	var line struct{ Unfollowed bool }
+	text, _ := os.ReadFile(report) // A test that has not come to its replay writes no report.
+	return json.NewDecoder(bytes.NewReader(text)).Decode(&line) == nil && line.Unfollowed
 }
 
 // replayTest replays a failure of an ordinary test, which may generate programs or start a cluster.
