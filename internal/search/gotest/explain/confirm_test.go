@@ -65,6 +65,10 @@ func j(stop func(), m *sync.Mutex) {
 	defer stop()
 	defer m.Unlock()
 }
+
+func k(wg *sync.WaitGroup, s *server) {
+	wg.Go(s.Start)
+}
 `
 
 func TestSleepsAreWhereGoroutinesWereDelayed(t *testing.T) {
@@ -87,7 +91,10 @@ func TestSleepsAreWhereGoroutinesWereDelayed(t *testing.T) {
 		"after a deferred unlock":        {24, after, "Unlock", "defer SLEEP; defer m.Unlock()"},
 		"at the end of a literal":        {38, before, "", "defer close(c); defer SLEEP"},
 		"after an unknown deferred call": {44, after, "func1", "defer SLEEP; defer stop()"},
-		"before a deferred lock":         {24, before, "Lock", "defer n.Lock(); defer SLEEP"},
+		"at the end of WaitGroup.Go": {
+			47, atEnd, "func1", "wg.Go(func(f func()) func() { return func() { f(); SLEEP } }(s.Start))",
+		},
+		"before a deferred lock": {24, before, "Lock", "defer n.Lock(); defer SLEEP"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			changed, err := sleep{line: c.line, where: c.where, method: c.method}.insert([]byte(source))

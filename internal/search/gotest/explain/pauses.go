@@ -82,6 +82,8 @@ func pausesOf(pkg gotest.Package, a narrative.Narrative) []pause {
 			p.place = pkg.Place(gotest.Source{}, operation, at)
 		case d.Point == 0:
 			p.where, p.pass = inGoroutine, 0
+		case narrative.EndsGoroutine(operation):
+			p.where = atEnd
 		case narrative.DelayedAfter(d, operation):
 			p.where = after
 		}

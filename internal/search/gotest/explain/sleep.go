@@ -28,6 +28,7 @@ const (
 	before      position = iota
 	after                // The delay was between this statement and the next.
 	inGoroutine          // The sleep begins the function that a new goroutine runs.
+	atEnd                // The sleep follows the function that the line passes to WaitGroup.Go.
 )
 
 // statements is what a source file has at a line.
@@ -173,6 +174,9 @@ func (s sleep) find(files *token.FileSet, file *ast.File) statements {
 func (s sleep) place(at statements) []insertion {
 	call := fmt.Sprintf("windtunnelSleep%d()", s.number)
 	_, returns := at.innermost.(*ast.ReturnStmt)
+	if s.where == atEnd {
+		return afterStarted(at.innermost, call)
+	}
 	if deferred := s.deferred(at); deferred != nil {
 		if s.where == after { // Deferred calls run in reverse order.
 			return []insertion{{deferred.Pos(), "defer " + call + "; "}}
@@ -203,6 +207,22 @@ func (s sleep) place(at statements) []insertion {
 		return []insertion{{argument.Pos(), fmt.Sprintf("windtunnelLate%d(", s.number)}, {argument.End(), ")"}}
 	}
 	return []insertion{{at.innermost.Pos(), call + "; "}}
+}
+
+// afterStarted returns the insertions that add a call to the end of the function which a statement passes to
+// WaitGroup.Go. It returns nil for any other statement.
+func afterStarted(statement ast.Stmt, call string) []insertion {
+	if statement == nil {
+		return nil
+	}
+	calls := sleep{method: "Go"}.calls(statement)
+	if len(calls) == 0 || len(calls[0].Args) != 1 {
+		return nil
+	}
+	started := calls[0].Args[0]
+	return []insertion{
+		{started.Pos(), "func(f func()) func() { return func() { f(); " + call + " } }("}, {started.End(), ")"},
+	}
 }
 
 // calls returns the calls of the method in a statement.

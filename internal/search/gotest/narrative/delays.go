@@ -131,5 +131,6 @@ func DelayedAfter(d overlay.Taken, operation string) bool {
 	}
 	unlocks := calls("sync.(*Mutex).Unlock") && !d.Holds
 	return unlocks && strings.HasSuffix(operation, "Mutex).Unlock") || calls("net.memorySent") ||
+		EndsGoroutine(operation) ||
 		calls("context.(*cancelCtx).cancel") && (unlocks || calls("context.removeChild"))
 }

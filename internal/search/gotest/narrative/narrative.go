@@ -85,6 +85,7 @@ func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Narr
 }
 
 func (t narrator) narrate(r overlay.Result, f *explore.Failure) Narrative {
+	r = t.withStartLines(r)
 	a := Narrative{Notes: r.Notes, Run: r, narrator: t, Failure: f}
 	story := t.storyteller(r)
 	a.Machines, a.Conditions = t.machineFaults(r, story.source), t.conditions(r, story.source)
@@ -108,6 +109,7 @@ func (t narrator) narrate(r overlay.Result, f *explore.Failure) Narrative {
 
 // Compare describes the race by the difference from a passing run. Only one of the two runs may have delays.
 func (a *Narrative) Compare(r overlay.Result) {
+	r = a.narrator.withStartLines(r)
 	story := a.narrator.storyteller(a.Run, r)
 	failing, passing := story.timeline(a.Run), story.timeline(r)
 	races := slices.Concat(racesOf(a.Run.Delays, failing, passing), racesOf(r.Delays, passing, failing))

@@ -281,6 +281,8 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 	switch {
 	case e.phase == delayed && e.point == 0:
 		step.note("started here, and DELAYED", Delayed)
+	case e.phase == delayed && EndsGoroutine(e.called):
+		step.note("started here, and DELAYED at its end", Delayed)
 	case e.phase == delayed && e.indirect && e.file == nil:
 		step.note("DELAYED in it", Delayed)
 	case e.phase == delayed && t.delayedAfter(point):
