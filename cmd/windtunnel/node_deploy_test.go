@@ -45,12 +45,11 @@ func TestDeploymentFilesUseTheCommandLine(t *testing.T) {
 		}
 	}
 	require.Equal(t, 12+3, found)
-	for name, number := range map[string]int{"load-test.yml": 2, "go-tests.yml": 2, "shards.yml": 2} {
+	for name, number := range map[string]int{"load-test.yml": 2, "go-tests.yml": 1, "shards.yml": 2} {
 		workflow, err := os.ReadFile(filepath.Join(deploy, "github", name))
 		require.NoError(t, err)
 		text := strings.ReplaceAll(string(workflow), "\\\n", " ")
-		text = regexp.MustCompile(`"\$\([^)]*\)"`).ReplaceAllString(text, "COMMIT")
-		text = strings.NewReplacer(`"$SHARD"`, "1/4", `"$GITHUB_RUN_ID"`, "7").Replace(text)
+		text = strings.NewReplacer(`"$SHARD"`, "1/4", `"$GITHUB_RUN_ID"`, "7", `"$TIME"`, "3m").Replace(text)
 		commands := regexp.MustCompile(`(?m)^ +(?:- )?(?:run: )?windtunnel ([^&\n]*)`).FindAllStringSubmatch(text, -1)
 		require.Len(t, commands, number, name)
 		for _, command := range commands {

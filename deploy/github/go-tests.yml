@@ -1,6 +1,6 @@
 # Searches the Go tests of a module for races and deadlocks: after a change those that it can affect, every night all.
-# Copy this file to .github/workflows. If the search prints a line "go test -race: ... passed", which the releases after
-# the one below do, it includes that command, and you can delete your job for it.
+# Copy this file to .github/workflows. The release below does not include go test -race, so keep your job for that until
+# you upgrade to one whose search prints "go test -race: ... passed".
 name: schedules
 on:
   pull_request:
@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # --changed-since needs the commit from which the pull request started
+          fetch-depth: 2 # HEAD^ is the branch into which a pull request is merged
       - uses: actions/setup-go@v5
         with:
           go-version: "1.26" # windtunnel needs it; your go.mod may name an older one
@@ -37,20 +37,14 @@ jobs:
             schedules-${{ runner.os }}-${{ hashFiles('**/go.sum') }}-
             schedules-${{ runner.os }}-
       - run: go install "github.com/windtunnel/windtunnel/cmd/windtunnel@$RELEASE_OF_WINDTUNNEL"
-      - name: search what the pull request changes
-        if: github.event_name == 'pull_request'
-        env:
-          BASE: ${{ github.event.pull_request.base.sha }}
-          HEAD: ${{ github.event.pull_request.head.sha }}
+      - env:
+          TIME: ${{ github.event_name == 'pull_request' && '3m' || '15m' }}
+          SINCE: ${{ github.event_name == 'pull_request' && 'HEAD^' || '' }}
+          COMMIT: ${{ github.event.pull_request.head.sha }} # without it, a night continues where the last one ended
+        # The job fails if fewer than 80% of the tests were searched. Raise that to the share that your searches reach.
         run: |
-          windtunnel test ./... --for 3m --changed-since "$(git merge-base "$BASE" HEAD)" --seed-of "$HEAD" \
-            --github --summary summary.md
-      - name: search everything, from where the last night ended
-        if: github.event_name != 'pull_request'
-        run: windtunnel test ./... --for 15m --github --summary summary.md
-      - name: show the result
-        if: always() && hashFiles('summary.md') != ''
-        run: cat summary.md >> "$GITHUB_STEP_SUMMARY"
+          windtunnel test ./... --for "$TIME" --changed-since "$SINCE" --seed-of "$COMMIT" \
+            --min-searched 80 --github --summary "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v4 # to replay a failure, or to accept it: download it to its package
         if: always()
         with:
