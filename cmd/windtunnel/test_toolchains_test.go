@@ -159,6 +159,21 @@ func replaysWithNewestGo(t *testing.T, folder, message string) {
 	require.Contains(t, out, message)
 }
 
+// It confirms nothing in plain Go, for which each release would compile its standard library once more.
+func TestEachTestedGoSearchesAModule(t *testing.T) {
+	need.Compiler(t)
+	for _, release := range gotool.Releases() {
+		t.Run(release, func(t *testing.T) {
+			t.Setenv("GOTOOLCHAIN", release)
+			enterHall(t, sourceTree{"seat/a.go": racySeat})
+			findsTheSeatTakenTwice(t, "./tests", "--shrink=0")
+			file, err := explore.ReadFile(onlyFailure(t, "tests/testdata/failures"))
+			require.NoError(t, err)
+			require.Equal(t, release, file.Go)
+		})
+	}
+}
+
 func TestNewestGoSearchesATestWithItsSyntax(t *testing.T) {
 	need.Full(t)
 	t.Setenv("GOTOOLCHAIN", gotool.Newest())
