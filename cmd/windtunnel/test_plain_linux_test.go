@@ -118,6 +118,8 @@ func TestNoPackageThatGoTestFailsPassesASearch(t *testing.T) {
 }
 
 func TestFailuresOfThePlainRunAreReportedAndAccepted(t *testing.T) {
+	sample, err := os.ReadFile("testdata/plain/run-v1.json")
+	require.NoError(t, err)
 	m := newPlainModule(t, "packages.txt", "counter", "exampleoutput", "always")
 	out := m.run(exitcode.Failed, plainSearch("./...")...)
 	for _, want := range m.wants {
@@ -128,6 +130,8 @@ func TestFailuresOfThePlainRunAreReportedAndAccepted(t *testing.T) {
 	require.Contains(t, out, "after your fix: windtunnel verify exampleoutput/testdata/failures/")
 
 	m.run(exitcode.OK, "accept", "--all", "--reason=known")
+	// What this command has once written keeps its meaning.
+	require.NoError(t, os.WriteFile(onlyFailure(t, "exampleoutput/testdata/failures"), sample, 0o600))
 	require.Contains(t, m.run(exitcode.OK, plainSearch("./...")...), "nothing new has failed; 3 accepted")
 }
 
