@@ -4,6 +4,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -13,42 +14,98 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// sellingTest fails with the text of SALES.
+// sellingTest fails with a random number and the text of SALES. With MORE, it has that text after a second delay.
 const sellingTest = `package shop
 
-import ("os"; "sync/atomic"; "testing")
+import ("math/rand/v2"; "os"; "sync/atomic"; "testing")
 
 func TestShop(t *testing.T) {
 	t.Run("sell", func(t *testing.T) {
-		var sold atomic.Bool
-		started := make(chan bool, 1)
-		go func() { started <- true; sold.Store(true) }()
-		<-started
-		if got := os.Getenv("SALES"); !sold.Load() {
-			t.Fatalf("sales: %s", got)
+		isLate := func() bool {
+			var sold atomic.Bool
+			started := make(chan bool, 1)
+			go func() { started <- true; sold.Store(true) }()
+			<-started
+			return !sold.Load()
+		}
+		got, wasLate := os.Getenv("SALES"), isLate()
+		if more := os.Getenv("MORE"); isLate() && more != "" {
+			got = more
+		}
+		if wasLate {
+			t.Fatalf("order %d has sales: %s", rand.Int(), got)
 		}
 	})
 }
 `
 
-func TestAnAcceptedFailureShowsOtherValuesAndHidesNoOtherWords(t *testing.T) {
+func TestAnAcceptedFailureHidesOnlyValuesThatVary(t *testing.T) {
 	need.Compiler(t)
+	sample, err := os.ReadFile("testdata/accepted/messages-v1.json")
+	require.NoError(t, err)
 	r := newRepository(t)
 	r.commit("sell", "go.mod", "module example.com/shop\n\ngo 1.25\n", "a_test.go", sellingTest)
-	search := func(sales string, want int, flags ...string) string {
+	search := func(sales, more string, want int, flags ...string) string {
 		t.Setenv("SALES", sales)
-		flags = append(flags, "--seed", "1", "--seeds", "30", "--for", "1h", "--shrink", "0")
-		code, out := r.run(append([]string{"test"}, flags...)...)
+		t.Setenv("MORE", more)
+		code, out := r.run(append([]string{"test", "--seed=1", "--seeds=60", "--for=1h", "--shrink=0"}, flags...)...)
 		require.Equal(t, want, code, out)
 		return out
 	}
-	search("[1 sell]", exitcode.Failed)
+	search("[1 sell]", "", exitcode.Failed)
 	_, out := r.run("accept", "--all", "--reason", "known")
-	require.Contains(t, out, "no longer guards against other values")
+	require.Regexp(t, `the same in \d+ failing runs, and must stay: 1\n`, out)
+	file := onlyFailure(t, "testdata/failures")
+	require.NoError(t, os.WriteFile(file, sample, 0o600)) // What this command has once written keeps its meaning.
 
 	edited := strings.NewReplacer("got", "sales", "\nfunc Test", "\n\nfunc Test").Replace(sellingTest)
 	require.NoError(t, os.WriteFile("a_test.go", []byte(edited), 0o600))
-	require.Regexp(t, `accepted message in 0 runs: sales: \[1 sell]\n  another message in \d+ runs?: sales: \[3 sell]`,
-		search("[3 sell]", exitcode.OK, "--run", "TestShop/sell"))
-	search("[1 sales]", exitcode.Failed)
+	require.Contains(t, search("[1 sell]", "", exitcode.OK, "--run=TestShop/sell", "--seed=2"), "another message in")
+	const isNew = `(?s)--- FAIL.*sales: \[100 sell]\n.*has never had these values; its message: .*\[1 sell]`
+	require.Regexp(t, isNew, search("[100 sell]", "", exitcode.Failed, "--out", t.TempDir()))
+	search("[1 sales]", "", exitcode.Failed, "--out", t.TempDir())
+
+	// The new value is rarer than the accepted one, and needs more delays.
+	out = search("[1 sell]", "[100 sell]", exitcode.Failed, "--shrink="+need.AtFull("0", "1m"))
+	require.Regexp(t, isNew, out)
+	require.Contains(t, out, "--- ACCEPTED")
+	r.run("accept", "--all", "--reason", "also known")
+	search("[1 sell]", "[7 sell]", exitcode.OK)
+}
+
+// racingTest has a second data race after the first one if MORE is set.
+const racingTest = `package shop
+
+import ("os"; "testing")
+
+func TestShop(t *testing.T) {
+	views, sales, done := 0, 0, make(chan bool)
+	go func() { views++; done <- true }()
+	views++
+	<-done
+	if os.Getenv("MORE") != "" {
+		go func() { sales++; done <- true }()
+		sales++
+		<-done
+	}
+}
+`
+
+func TestAnAcceptedDataRaceHidesNoLaterOneOfItsRun(t *testing.T) {
+	need.Full(t)
+	need.CC(t)
+	r := newRepository(t)
+	r.commit("race", "go.mod", "module example.com/shop\n\ngo 1.25\n", "a_test.go", racingTest)
+	const search = "test --race --seed=1 --seeds=20 --for=1h --shrink=0"
+	expect(t, exitcode.Failed, search)
+	expect(t, exitcode.OK, "accept --all --reason=known")
+	expect(t, exitcode.OK, search)
+	t.Setenv("MORE", "1")
+	folder := t.TempDir()
+	const later = `data race at a_test.go:1[12]\n`
+	require.Regexp(t, later, expect(t, exitcode.Failed, search+" --out="+folder))
+	files, err := filepath.Glob(folder + "/shop.*.json")
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	require.Regexp(t, "(?s)replayed: identical.*"+later, expect(t, exitcode.Failed, "test --replay "+files[0]))
 }

@@ -271,6 +271,7 @@ func TestBisectNamesTheCommitThatBrokeASimulation(t *testing.T) {
 }
 
 func TestBisectLeavesOutTheRunsOfAnAcceptedFailure(t *testing.T) {
+	need.Full(t) // CI has the same test for verify.
 	need.Compiler(t)
 	text, err := os.ReadFile("testdata/habits/orders/orders_test.go")
 	require.NoError(t, err)

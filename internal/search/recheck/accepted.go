@@ -10,10 +10,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// isAccepted reports whether a failure is an accepted one, and not the one that is looked for.
+// isAccepted reports whether a failure is an accepted one, and not the one that is looked for. The two may differ only
+// in the values of their messages.
 func (s *session) isAccepted(f explore.Failure) bool {
-	isSame := func(accepted verdict.Stored) bool { return accepted.MayBe(&f, nil) || accepted.IsExit(&f) }
-	return slices.ContainsFunc(s.accepted, isSame) && !s.isRecorded(f)
+	return slices.ContainsFunc(s.accepted, func(accepted verdict.Stored) bool {
+		return (accepted.MayBe(&f, nil) || accepted.IsExit(&f)) &&
+			(!s.isRecorded(f) || accepted.HasValues(&f) && !accepted.HasValues(verdict.CauseOf(s.File)))
+	})
 }
 
 // withoutAccepted removes the accepted findings. The search has set their runs aside, because such a failure may end a

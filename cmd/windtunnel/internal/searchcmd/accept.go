@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/screen"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/accept"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
@@ -27,15 +29,16 @@ type AcceptCommand struct {
 
 // Help returns what --help prints besides the flags.
 func (*AcceptCommand) Help() string {
-	return "It replays each file, and leaves it out if its failure is gone. " +
-		"It adds the others to accepted.yaml in the failure folder of their package, and copies a file that lies " +
+	return "It replays each file, and leaves it out if its failure is gone. Further runs measure which values " +
+		"of its message vary; the other values must stay the same. " +
+		"It adds the files to accepted.yaml in the failure folder of their package, and copies a file that lies " +
 		"elsewhere. Commit both. A search still replays an accepted failure, but passes; verify and bisect leave " +
 		"its runs out. To take it back, remove its line.\n\n" + acceptLimit + "\n"
 }
 
 // acceptLimit says what accepting a failure costs.
-const acceptLimit = "A check with an accepted failure no longer guards against other values: a new bug passes " +
-	"if its message differs only in values, such as numbers. A search lists such messages below ACCEPTED."
+const acceptLimit = "An accepted failure hides a new bug whose message differs only in values that have varied, " +
+	"or that were not measured. A search lists such messages below ACCEPTED."
 
 // Run executes the command.
 func (a *AcceptCommand) Run(c *console.Console) error {
@@ -48,7 +51,7 @@ func (a *AcceptCommand) Run(c *console.Console) error {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	if !a.NoReplay {
-		if err := replayAll(c, last.Flags, all); err != nil {
+		if err := replayAll(c, last, all); err != nil {
 			return exitcode.With(exitcode.NotStarted, fmt.Errorf("%w\nnothing was accepted; see --no-replay", err))
 		}
 	}
@@ -102,14 +105,16 @@ func candidatesOf(c *console.Console, last accept.Search) (all []acceptCandidate
 }
 
 // replayAll sets the Replay of each candidate.
-func replayAll(c *console.Console, flags accept.Flags, all []acceptCandidate) error {
+func replayAll(c *console.Console, last accept.Search, all []acceptCandidate) error {
+	flags := last.Flags
 	config := search.Config{Race: flags.Race, Outside: flags.Outside, Without: flags.Skip}
 	config.Tree = inPlaceFlag{flags.InPlace}.tree(c)
 	replayer := accept.Replayer{Config: withOutput(config, c)}
 	defer replayer.Close()
 	err := buildFlags{flags.Build}.export(c.Ctx)
 	for i := 0; i < len(all) && err == nil; i++ {
-		all[i].Replay, err = replayer.Replay(c.Ctx, suiteOf(all[i].File), all[i].Kept)
+		path, _ := filepath.Abs(all[i].Path) // accept.Home has done so without an error.
+		all[i].Replay, err = replayer.Replay(c.Ctx, suiteOf(all[i].File), all[i].Kept, last.Samples[path])
 	}
 	return err
 }
@@ -121,13 +126,17 @@ func (a *AcceptCommand) add(c *console.Console, f acceptCandidate) error {
 		c.Printf("left out: %s\n  %s\n", name, f.Remark)
 		return nil
 	}
-	switch list, earlier, err := accept.Add(f.Kept, f.home, strings.TrimSpace(a.Reason)); {
+	switch list, earlier, err := accept.Add(f.Kept, f.Samples, f.home, strings.TrimSpace(a.Reason)); {
 	case err != nil:
 		return err
 	case earlier != "":
 		c.Printf("already accepted: %s\n  %s\n", name, earlier)
 	default:
 		c.Printf("accepted: %s\n  in %s\n", name, search.ShortPath(list))
+		if len(f.Fixed) > 0 {
+			c.Printf("  these values were the same in %s, and must stay: %.100s\n",
+				textfmt.Plural(f.Failed, "failing run"), strings.Join(f.Fixed, ", "))
+		}
 	}
 	if f.Remark != "" {
 		c.Printf("  not replayed: %s\n", f.Remark)
@@ -145,7 +154,7 @@ func (a *AcceptCommand) selection() (last accept.Search, err error) {
 	case a.All:
 		last, err = accept.Last()
 	default:
-		last.Files, last.Flags = a.Files, accept.FlagsOf(a.Files)
+		last = accept.Of(a.Files)
 	}
 	last.Failures = cmp.Or(a.Failures, last.Failures, gotest.DefaultFailures)
 	if wrong := gotest.CheckFailures(last.Failures); wrong != nil {

@@ -17,6 +17,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -25,6 +26,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/usercache"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/search/shards"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
@@ -41,6 +43,8 @@ type Search struct {
 
 	Unwritten []findings.Kept `json:"unwritten,omitempty"` // see search.Result
 	Flags     Flags           `json:"flags,omitzero"`
+	// Samples has what the search has seen of each file's messages. A file of an earlier search lacks that.
+	Samples map[string]verdict.Samples `json:"samples,omitempty"`
 }
 
 // format is the version of a stored Search. A stored Search of another version is ignored.
@@ -56,13 +60,14 @@ func lastPath() (string, error) {
 // Remember stores the findings of a search as the last. failures is its gotest.Package.Failures.
 func Remember(failures string, flags Flags, r search.Result) error {
 	last := Search{Format: format, Failures: failures, Flags: flags, Unwritten: r.Unwritten}
+	last.Samples = map[string]verdict.Samples{}
 	for _, f := range r.Findings {
 		switch path, err := filepath.Abs(f.File); {
 		case f.Accepted != "":
 		case f.File == "" || err != nil:
 			last.Unfiled = append(last.Unfiled, f.Package+"."+f.Name()+": "+f.Key)
 		default:
-			last.Files = append(last.Files, path)
+			last.Files, last.Samples[path] = append(last.Files, path), f.Samples
 		}
 	}
 	path, err := lastPath()
@@ -121,13 +126,32 @@ func Home(ctx context.Context, kept findings.Kept, failures string) (string, err
 	return p.FailureFolder(p.Folder), nil
 }
 
-// Add accepts a failure in its Home, to which it copies the file if necessary. See gotest.Accept for the results.
-func Add(kept findings.Kept, home, reason string) (list, earlier string, _ error) {
-	path, err := findings.WriteNew(filepath.Join(home, filepath.Base(kept.Path)), kept.File)
+// Add accepts a failure in its Home, to which it copies the file if necessary. The file gets the samples, unless it is
+// accepted already. See gotest.Accept for the results.
+func Add(kept findings.Kept, samples verdict.Samples, home, reason string) (list, earlier string, _ error) {
+	path := filepath.Join(home, filepath.Base(kept.Path))
+	withSamples := func(file explore.File, samples verdict.Samples) explore.File {
+		file.Config = settings.Config{Samples: samples}.AddTo(file.Config)
+		return file
+	}
+	// An earlier call may have copied the file, and added samples.
+	if old, err := explore.ReadFile(path); err == nil &&
+		reflect.DeepEqual(old, withSamples(kept.File, settings.Read(old.Config).Samples)) {
+		kept.File = old
+	}
+	path, err := findings.WriteNew(path, kept.File)
 	if err != nil {
 		return "", "", err
 	}
-	return gotest.Accept(path, reason)
+	list, earlier, err = gotest.Accept(path, reason)
+	if err != nil || earlier != "" || len(samples) == 0 {
+		return list, earlier, err
+	}
+	text, err := withSamples(kept.File, samples).Encode()
+	if err != nil {
+		return list, "", err
+	}
+	return list, "", outfile.Write(path, text)
 }
 
 // OfTest returns the failures that a folder accepts for the test of a scenario, or for one of its neighbors.

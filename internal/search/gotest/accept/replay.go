@@ -23,15 +23,16 @@ type Flags struct {
 	Build   []string `json:"build,omitempty"`
 }
 
-// FlagsOf returns the flags of the last search if that search reported all the given files, and otherwise no flags.
-func FlagsOf(files []string) Flags {
+// Of returns the search that has reported some files. It has the flags and the samples of the last search only if that
+// search reported all of them.
+func Of(files []string) Search {
 	last, _ := Last() // If no search is stored, last has no files.
 	for _, file := range files {
 		if path, _ := filepath.Abs(file); !slices.Contains(last.Files, path) {
-			return Flags{}
+			return Search{Files: files}
 		}
 	}
-	return last.Flags
+	return Search{Files: files, Flags: last.Flags, Samples: last.Samples}
 }
 
 // A Replayer finds out which files still have their failures. Files that need the same build share it. Close it after
@@ -47,10 +48,14 @@ type Replayer struct {
 type Replay struct {
 	IsGone bool
 	Remark string // what happens instead of a failure that is gone, or why the file was not replayed
+	search.Measured
 }
 
 // Replay replays a file of a suite. A file that only other commands can replay is taken to have its failure.
-func (r *Replayer) Replay(ctx context.Context, suite search.Suite, kept findings.Kept) (Replay, error) {
+// seen has the samples of the last search.
+func (r *Replayer) Replay(
+	ctx context.Context, suite search.Suite, kept findings.Kept, seen verdict.Samples,
+) (Replay, error) {
 	c := settings.Read(kept.File.Config)
 	switch with, err := run.WithOf(kept.File); {
 	case err != nil:
@@ -67,11 +72,11 @@ func (r *Replayer) Replay(ctx context.Context, suite search.Suite, kept findings
 		r.Config.Suite = suite
 		r.engine, r.build = search.New(ctx, r.Config), build
 	}
-	fails, why, err := r.engine.Reproduces(kept)
+	measured, instead, err := r.engine.Reproduce(kept, seen)
 	if portable.Refused(err) {
 		return Replay{Remark: "it needs Linux"}, nil
 	}
-	return Replay{IsGone: !fails, Remark: why}, err
+	return Replay{IsGone: instead != "", Remark: instead, Measured: measured}, err
 }
 
 // Close removes the latest build.

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Messages says which messages the runs with an accepted failure have had. They may differ in their values, and a
-// second bug may show only in that difference.
+// Messages says which messages the runs with an accepted failure have had. They may differ in values that vary,
+// and a second bug may show only in that difference.
 type Messages struct {
 	Accepted string         `json:"accepted"` // the message of the failure file
 	Counts   []MessageCount `json:"counts"`   // the most frequent first
@@ -115,6 +115,14 @@ func excerpt(message, other string, width int) string {
 		text = append(text[:width], '…')
 	}
 	return string(text)
+}
+
+// HasOtherValues notes that a finding differs from an accepted message only in values.
+func (f *Finding) HasOtherValues(accepted string) {
+	const width = 80
+	remark := "the accepted failure has never had these values; its message: " +
+		excerpt(accepted, MessageOf(f.Module, f.Failure), width)
+	f.OtherValues, f.Remark = true, strings.TrimSuffix(remark+"; "+f.Remark, "; ")
 }
 
 // longExcerpt is the width of a message in the long form of a report.

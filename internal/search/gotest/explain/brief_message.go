@@ -75,6 +75,9 @@ func (f Finding) accessLines() string {
 	if len(lines) == 0 {
 		return ""
 	}
+	if strings.Contains(f.Message, "runtime.closechan()") && strings.Contains(f.Message, "runtime.chansend()") {
+		lines = append(lines, "if the close comes first, the send panics: send on closed channel")
+	}
 	// The message may also have further races, and the calls of a generated test.
 	others := slices.DeleteFunc(strings.Split(f.Message, "\n"), ofRaceReport.MatchString)
 	return strings.Join(append(lines, others...), "\n")

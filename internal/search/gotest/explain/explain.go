@@ -26,8 +26,8 @@ type Explainer struct {
 	Overtime bool
 	// Progress is called with every smaller failure. It may be nil.
 	Progress func(explore.Progress)
-	// Built is called after each build for plain go test. It may be nil.
-	Built func(p gotest.Package, took time.Duration)
+	// Building is called before each build for plain go test, and its result after that build. It may be nil.
+	Building func(gotest.Package) (done func())
 	// PlainSource replaces plaintest.Write for tests that are in no file. It may be nil.
 	PlainSource func(run.Test, plaintest.Finding) (plaintest.Source, error)
 }

@@ -45,6 +45,10 @@ type Finding struct {
 	Runs  int            `json:"runs"`
 	// Messages is set if the failure is accepted, and not all of its runs have had the accepted message.
 	Messages *Messages `json:"messages,omitempty"`
+	// OtherValues reports that the failure differs from an accepted one only in the values of its message.
+	OtherValues bool `json:"other_values,omitempty"`
+	// Samples shows which values have varied in the search, if the failure is not accepted.
+	Samples verdict.Samples `json:"-"`
 	// Delays make the test fail. If the failure needs no delay, PassesWith has a delay that makes the test pass, if
 	// one was found.
 	Delays     []narrative.Delay `json:"held,omitempty"`

@@ -74,8 +74,8 @@ func (w *watchedOutput) String() string { return string(w.text) }
 func (x Explainer) buildNative(
 	ctx context.Context, p gotest.Package, folder string, pauses []pause, more map[string][]byte,
 ) (native, error) {
-	if x.Built != nil {
-		defer func(began time.Time) { x.Built(p, time.Since(began)) }(time.Now())
+	if x.Building != nil {
+		defer x.Building(p)()
 	}
 	n := native{binary: p.BinaryIn(folder), copies: map[string]string{}}
 	changed, err := withPauses(p, pauses)

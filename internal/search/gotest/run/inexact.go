@@ -1,6 +1,7 @@
 package run
 
 import (
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -14,6 +15,11 @@ const inexactTries = 5
 // and the programs of ops.Check cannot.
 func (t Test) mayBeInexact(r Result) bool {
 	return t.With == nil && r.Nodes == 0 && !r.OwnCluster && !r.PlaysPrograms
+}
+
+// isInexact reports whether a run may not repeat exactly. A test may start a child only under some schedules.
+func (t Test) isInexact(r Result) bool {
+	return t.Inexact || t.mayBeInexact(r) && r.Records.Uses.Has(shm.UsesProcess)
 }
 
 // triesAgain reports whether the run of an inexact test is repeated after some tries. A described run is meant to show

@@ -129,7 +129,10 @@ func (t trial) withVerdict() trial {
 		point.Stack = slices.DeleteFunc(point.Stack, inFramework)
 		t.Stacks[number] = point
 	}
-	rules := verdict.Rules{Leaks: t.test.EndsAll, Programs: t.test.Programs, Timeout: t.test.maxVirtual}
+	rules := verdict.Rules{Leaks: t.test.EndsAll, Programs: t.test.Programs, SkipsRace: t.test.skipsRace}
+	if !t.test.isInexact(t.Result) {
+		rules.Timeout = t.test.maxVirtual
+	}
 	t.Verdict = verdict.Of(t.test.Package, t.Result.Result, rules)
 	if t.test.Package.Ginkgo {
 		t.countSpecs(t.test.Name)

@@ -62,6 +62,9 @@ func (t Test) asRecorded(file explore.File) Test {
 	if symptom == verdict.TimesOut {
 		t.maxVirtual = GoTestTimeout
 	}
+	if symptom == verdict.DataRace {
+		t.storedRace = new(StoredIn(t.Package, file))
+	}
 	if gotest.NeedsDeadline(file.Choices) && verdict.IsWrongResult(verdict.CauseOf(file)) {
 		t.LongDelays = true // The search that has written the file had that flag.
 	}

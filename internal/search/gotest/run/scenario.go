@@ -22,8 +22,48 @@ func (t Test) Scenario(ctx context.Context) explore.Scenario {
 	return explore.Scenario{Name: t.ScenarioName(), Body: t.body(ctx, nil, func(Result) {})}
 }
 
-// Same reports whether two failures of the test have the same verdict.Identity. Either may be nil.
-func (t Test) Same(a, b *explore.Failure) bool { return verdict.Same(t.Package, a, b) }
+// Identity returns the identity of a failure of the test. An accepted failure and another one never have the same, so
+// the first neither stands for the runs of the second, nor is it what the second shrinks to.
+func (t Test) Identity(f *explore.Failure) verdict.Identity {
+	id := verdict.IdentityOf(t.Package, f)
+	if len(verdict.OperationsOf(f)) == 0 { // Shrinking must be free to remove operations.
+		id.AcceptedBy = t.acceptedBy(f)
+	}
+	return id
+}
+
+// acceptedBy names what accepts a failure, or returns "".
+func (t Test) acceptedBy(f *explore.Failure) string {
+	switch {
+	case t.Accepts != nil && t.Accepts(f):
+		return "Accepts"
+	case t.AcceptedBy != nil:
+		return t.AcceptedBy(t.ScenarioName(), f)
+	}
+	return ""
+}
+
+// skipsRace is verdict.Rules.SkipsRace: a replay looks for the race of its file, and a search for one that is not
+// accepted. The programs of ops.Check vary enough to show each race first.
+func (t Test) skipsRace(f *explore.Failure) bool {
+	if t.storedRace != nil {
+		return !t.Programs && !t.storedRace.Is(f)
+	}
+	return !t.Programs && t.acceptedBy(f) != ""
+}
+
+// Same reports whether two failures of the test have the same Identity. Either may be nil.
+func (t Test) Same(a, b *explore.Failure) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.Key == b.Key && t.Identity(a) == t.Identity(b)
+}
+
+// Explains reports whether f is the same as a simpler failure, and has all of its verdict.Operations.
+func (t Test) Explains(simpler, f *explore.Failure) bool {
+	return f != nil && t.Same(simpler, f) && verdict.OperationsOf(f).Include(verdict.OperationsOf(simpler))
+}
 
 // ShrinkBody returns the runs of the test for shrinking a failure. Package explore compares only keys, so every other
 // failure gets another key here.
@@ -73,6 +113,7 @@ func (t Test) body(ctx context.Context, planned *Planned, saw func(Result)) expl
 
 // outcome converts a result for package explore. Only a described run can have a trace.
 func (t Test) outcome(r Result, withTrace bool) explore.Outcome {
+	t.Inexact = t.isInexact(r)
 	o := explore.Outcome{
 		Hash: t.hashOf(r), Steps: r.Steps, Virtual: r.Virtual, NonDefault: len(r.Delays) + len(r.Faults),
 		Failure: r.Failure, Faults: counts(r.Faults), Go: t.Package.Go,

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/cover"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
@@ -44,6 +45,8 @@ type Test struct {
 	MarksTimeouts           bool
 	// Accepts, if it is set, selects the failures whose runs are set aside as accepted.
 	Accepts func(*explore.Failure) bool
+	// AcceptedBy, if it is set, returns the file that accepts a failure of a scenario, or "".
+	AcceptedBy func(scenario string, f *explore.Failure) string
 	// OutlastsOldWait, if it is set, gets each failing run of a search or a replay in which timers may fire during a
 	// delay, with its log of operations. The runs that it selects get the control run of withOldWait.
 	OutlastsOldWait func(Result) bool
@@ -84,10 +87,11 @@ type Profile struct {
 	// NeedsLinux says why the portable search cannot replay that file. It is nil if it can.
 	NeedsLinux error
 
-	maxVirtual  time.Duration // see verdict.Rules.Timeout
-	realSockets bool          // see overlay.Run.RealSockets
-	servers     bool          // some of the test's nodes run installed servers
-	begins      time.Time     // see Baseline.Begins
+	maxVirtual  time.Duration   // see verdict.Rules.Timeout
+	realSockets bool            // see overlay.Run.RealSockets
+	storedRace  *verdict.Stored // the data race of the replayed file, or nil
+	servers     bool            // some of the test's nodes run installed servers
+	begins      time.Time       // see Baseline.Begins
 	model       model
 	start       Start
 	// hasWrongResult says that a control run has confirmed a wrong result. All copies of a test with Programs share

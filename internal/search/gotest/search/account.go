@@ -159,10 +159,33 @@ func (r Result) conclusion(noun string) string {
 
 // printAccount prints the runs that were set aside, and the gaps. They limit the verdict of each test that has passed,
 // also if another test has failed.
-func (e *env) printAccount(a account.Account) {
-	for _, line := range a.Lines() {
+func (e *env) printAccount(r Result, a account.Account) {
+	lines := a.Lines()
+	if tests := r.testsWithAside(e.traits.Name); len(a.Aside) > 0 && tests != "" {
+		lines[0] += "; see " + tests
+	}
+	for _, line := range lines {
 		e.printf("%s\n", line)
 	}
+}
+
+// testsWithAside names the tests that have the most runs set aside. It leaves out those that have their own lines,
+// because they skip themselves or are not searched.
+func (r Result) testsWithAside(nameOf func(Searchable) string) string {
+	const maxNamed = 3
+	aside := func(t Searchable) int { return t.Account.Started - t.Account.Passed - t.Account.Failed }
+	tests := slices.DeleteFunc(slices.Concat(r.Tests, r.subtests()), func(t Searchable) bool {
+		return len(t.Account.Aside) == 0 || t.Reason != ""
+	})
+	slices.SortStableFunc(tests, func(a, b Searchable) int { return aside(b) - aside(a) })
+	var names []string
+	for _, t := range tests[:min(len(tests), maxNamed)] {
+		names = append(names, nameOf(t))
+	}
+	if more := len(tests) - maxNamed; more > 0 {
+		names = append(names, fmt.Sprintf("and %d more in --json", more))
+	}
+	return strings.Join(names, ", ")
 }
 
 // printVerdict ends the output of a search whose findings, if it has any, are accepted or notes. It returns an error

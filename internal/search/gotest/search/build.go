@@ -49,6 +49,7 @@ type Build struct {
 	Began time.Time
 
 	env       *env
+	known     *knownFailures
 	untested  []string        // the packages of Selected that have no tests
 	cache     string          // the folder for data that calls of the command share
 	counters  *cover.Counters // nil without Cover or Watch
@@ -246,6 +247,7 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 		test.Args = append(test.Args, "-test.short")
 	}
 	test.Accepts, test.SourceTree = b.env.Accepts, b.tree
+	test.AcceptedBy = func(scenario string, f *explore.Failure) string { return b.known.acceptedBy(scenario, f) }
 	test.OwnArgs, _ = run.Expand(b.env.Args...) // prepareServers has reported a missing variable.
 	test.OutlastsOldWait = b.env.OutlastsOldWait
 	return test

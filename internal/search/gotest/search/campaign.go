@@ -177,6 +177,8 @@ type sharing struct {
 
 	refunded   time.Duration // the sum of all refunds
 	refundedAt time.Time     // the time of the latest refund
+	longest    time.Duration // the longest run, with its repetitions
+	longestOf  string        // the scenario of that run
 }
 
 // seen collects the results of the runs of one test.
@@ -365,7 +367,7 @@ func (s *seen) add(ran run.Planned, diverged *explore.Divergence) *failure {
 		return nil
 	}
 	fresh := &failure{
-		identity: verdict.IdentityOf(s.test.Package, o.Failure), operations: verdict.OperationsOf(o.Failure),
+		identity: s.test.Identity(o.Failure), operations: verdict.OperationsOf(o.Failure),
 		simplest: ran, times: 1,
 	}
 	for _, f := range s.failures {

@@ -158,7 +158,7 @@ func newEngine(ctx context.Context, config Config, b Build) *Engine {
 	env := &env{Config: config, ctx: ctx, traits: config.Suite.Traits()}
 	b.env, b.binaries, b.shared = env, &assertions.Binaries{}, &run.SharedResults{}
 	b.tree = cmp.Or(b.tree, config.Tree, &sourcetree.Tree{Warn: config.Warn})
-	tests, failing := map[string]run.Test{}, failingRuns{}
+	tests, failing, samples := map[string]run.Test{}, failingRuns{}, sampledFailures{}
 	e := &Engine{env: env, build: &b, learning: &learning{env: env}, recorder: &recorder{env: env, build: &b}}
 	e.roster = &roster{
 		env: env, build: &b, tests: tests, examined: map[string]run.Baseline{}, orders: map[string]Orders{},
@@ -169,6 +169,7 @@ func newEngine(ctx context.Context, config Config, b Build) *Engine {
 	e.replayer = &replayer{
 		env: env, recorder: e.recorder, detector: withRaces, unaccepted: map[string][]explore.Found{},
 	}
+	b.known = &e.replayer.known
 	e.splitter = &splitter{
 		env: env, known: &e.replayer.known, suites: map[string]*divided{}, parts: map[string]*part{},
 		causes: map[failureID]string{},
@@ -178,12 +179,12 @@ func newEngine(ctx context.Context, config Config, b Build) *Engine {
 		splitter: e.splitter, plain: e.plain, ownStarts: firstOwnStarts,
 		watch: &searchWatch{
 			env: env, recorder: e.recorder, learning: e.learning, known: &e.replayer.known, tests: tests,
-			failing: failing, noticed: map[string]bool{}, splitter: e.splitter,
+			failing: failing, samples: samples, noticed: map[string]bool{}, splitter: e.splitter,
 		},
 	}
 	e.reducer = &reducer{
 		env: env, build: &b, replayer: e.replayer, learning: e.learning, tests: tests, failing: failing,
-		splitter: e.splitter,
+		samples: samples, splitter: e.splitter,
 	}
 	return e
 }
@@ -211,7 +212,7 @@ func (e *Engine) Search() (Result, error) {
 		printed = r.Account()
 	}
 	if e.env.traits.AreGoTests {
-		e.env.printAccount(printed)
+		e.env.printAccount(r, printed)
 	}
 	e.list()
 	r.Other = r.Other.Plus(e.env.printFlakes(r.Plain))
@@ -244,7 +245,7 @@ func (e *Engine) SearchWith(config Config) (Result, error) {
 }
 
 func (e *Engine) finish(err error) (Result, error) {
-	e.result.Tests, e.result.Problems, e.result.Took = e.roster.accounted, e.env.problems, e.scheduler.took
+	e.result.Tests, e.result.Problems, e.result.Took = e.roster.accounted, e.env.problems, e.scheduler.lasted
 	e.result.setStatuses()
 	e.result.quotesBodies = e.env.traits.QuotesBodies && !e.env.Verbose
 	screen.Status(e.env.Err, "")
@@ -342,7 +343,7 @@ func (e *Engine) conclude() error {
 	e.roster.reportSkipped()
 	e.roster.addSuiteAccounts()
 	e.result.Tests = e.roster.accounted
-	e.env.printf("%s", e.scheduler.adviseTime(e.result))
+	e.env.printf("%s", e.scheduler.adviseTime(e.result)+e.scheduler.describeOverrun())
 	checked, parts := e.result.Coverage(), e.result.subtestCoverage()
 	hasKnown := slices.ContainsFunc(e.replayer.known, func(k *knownFailure) bool { return k.seen != nil })
 	nothing := checked.Not == checked.All() && !hasKnown && e.env.ctx.Err() == nil &&
@@ -350,7 +351,7 @@ func (e *Engine) conclude() error {
 	excused := e.roster.excuseSkips()
 	if nothing && !excused && !slices.ContainsFunc(reports, func(r explore.Report) bool { return len(r.Found) > 0 }) {
 		if a := e.result.Account(); a.Doubts() != "" && e.env.traits.AreGoTests {
-			e.env.printAccount(a)
+			e.env.printAccount(e.result, a)
 		}
 		return fmt.Errorf("none of these %ss can be searched", e.env.traits.Noun)
 	}

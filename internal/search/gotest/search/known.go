@@ -54,6 +54,7 @@ func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure
 		switch {
 		case !k.covers(scenario):
 		case k.finding.Accepted != "" && !verdict.OperationsOf(f).Include(verdict.OperationsOf(k.stored.Failure)):
+		case k.finding.Accepted != "" && !k.stored.HasValues(f):
 		case verdict.Same(k.pkg, k.seen, f), k.seen != nil && verdict.IsSwapped(k.pkg, k.seen, f):
 			return k
 		case k.seen == nil && k.stored.Is(f):
@@ -64,6 +65,14 @@ func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure
 		}
 	}
 	return similar
+}
+
+// acceptedBy returns the file that accepts the failure f of a scenario, or "".
+func (all knownFailures) acceptedBy(scenario string, f *explore.Failure) string {
+	if k := all.find(scenario, f); k != nil && k.finding.Accepted != "" {
+		return k.finding.File
+	}
+	return ""
 }
 
 // countMessage counts the message of a run if its failure, which may be nil, is accepted.
@@ -185,7 +194,7 @@ func (p *replayer) addUnaccepted(test run.Test, report *Report) {
 // sameAs returns a function that reports whether the failure of another run of a test explains the failure of found.
 func sameAs(test run.Test, found explore.Found) func(explore.Found) bool {
 	return func(other explore.Found) bool {
-		return verdict.Explains(test.Package, other.Outcome.Failure, found.Outcome.Failure)
+		return test.Explains(other.Outcome.Failure, found.Outcome.Failure)
 	}
 }
 
@@ -233,25 +242,27 @@ func (all knownFailures) areAccepted(report explore.Report) bool {
 	})
 }
 
-// Reproduces reports whether the replay of a file, or a similar schedule, has the failure of that file. If not, why
-// says what happens instead. All files of one Engine must need the same build.
-func (e *Engine) Reproduces(kept findings.Kept) (ok bool, why string, _ error) {
+// Reproduce replays a file, and measures which values of its message vary. seen has what a search knows of that. If
+// neither the replay nor a similar schedule has the failure of the file, instead says what happens. All files of one
+// Engine must need the same build.
+func (e *Engine) Reproduce(kept findings.Kept, seen verdict.Samples) (m Measured, instead string, _ error) {
 	test, err := e.testOf(kept.File)
 	if removed, isRemoved := errors.AsType[removedError](err); isRemoved {
-		return false, removed.Error(), nil
+		return m, removed.Error(), nil
 	} else if err != nil {
-		return false, "", ErrorIn(kept.Path, err)
+		return m, "", ErrorIn(kept.Path, err)
 	}
-	_, r, _, err := e.replayer.replayAlone(test, kept)
+	test, r, _, err := e.replayer.replayAlone(test, kept)
 	switch err := cmp.Or(e.build.programsErr(), err, e.env.ctx.Err()); {
 	case err != nil:
-		return false, "", err
+		return m, "", err
 	case r.Verdict == explore.Gone:
-		return false, "its replay passes", nil
+		return m, "its replay passes", nil
 	case r.Verdict == explore.OtherFailure:
-		return false, "its replay has another failure: " + r.Outcome.Failure.Key, nil
+		return m, "its replay has another failure: " + r.Outcome.Failure.Key, nil
 	}
-	return true, "", nil
+	m = e.measureValues(test, kept.File, r.Outcome.Failure, seen)
+	return m, "", e.env.ctx.Err()
 }
 
 // removedError is the error for a failure file whose test no longer exists.

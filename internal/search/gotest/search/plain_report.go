@@ -36,7 +36,8 @@ func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
 			file.seen = f.Failure
 		}
 		isAccepted := file != nil && file.finding.Accepted != ""
-		if !isAccepted && explainPlain(r.Findings, plain, f) {
+		// Other values count only if the simulation has had them, too: the plain run varies more of them.
+		if (!isAccepted || !file.stored.HasValues(f.Failure)) && explainPlain(r.Findings, plain, f) {
 			continue
 		}
 		var reason account.Reason

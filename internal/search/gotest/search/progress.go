@@ -50,24 +50,47 @@ func (e *env) sayProgress(state func() string) (stop func()) {
 	return func() { close(done); printing.Wait() }
 }
 
+// A stage is a part of the reduction of a failure.
+type stage int32
+
+const (
+	shrinking stage = iota
+	compiling
+	confirming
+	measuring
+)
+
 // shrinkProgress says how far the reduction of some failures is. It is safe for concurrent use.
 type shrinkProgress struct {
 	failures int
 	begun    atomic.Int64
+	stage    atomic.Int32
 	choices  atomic.Int64 // left of the current failure; 0 until it has become smaller
 }
 
 func (p *shrinkProgress) beginNext() {
 	p.begun.Add(1)
-	p.choices.Store(0)
+	p.update(explore.Progress{})
 }
 
-func (p *shrinkProgress) update(to explore.Progress) { p.choices.Store(int64(to.Choices)) }
+func (p *shrinkProgress) enter(s stage) { p.stage.Store(int32(s)) }
+
+func (p *shrinkProgress) update(to explore.Progress) {
+	p.enter(shrinking)
+	p.choices.Store(int64(to.Choices))
+}
 
 func (p *shrinkProgress) String() string {
-	text := fmt.Sprintf("shrinking failure %d of %d", p.begun.Load(), p.failures)
-	if left := p.choices.Load(); left > 0 {
-		text += fmt.Sprintf("; choices left: %d", left)
+	failure := fmt.Sprintf("failure %d of %d", p.begun.Load(), p.failures)
+	switch s, left := stage(p.stage.Load()), p.choices.Load(); {
+	case s == compiling:
+		return "compiling for plain go test, to confirm " + failure
+	case s == confirming:
+		return "confirming " + failure + " with plain go test"
+	case s == measuring:
+		return "measuring the rate of " + failure
+	case left > 0:
+		return fmt.Sprintf("shrinking %s; choices left: %d", failure, left)
 	}
-	return text
+	return "shrinking " + failure
 }

@@ -61,6 +61,9 @@ func (r *recorder) record(f explain.Finding) {
 			recorded.Cause.Variant += fmt.Sprintf("%08x", uint32(choice.HashString(0, id.Phrases)))
 		}
 	}
+	if f.OtherValues {
+		recorded.Cause.Variant += "v"
+	}
 	if !f.HasCluster() && f.Title == "" {
 		recorded.Race, recorded.Rank = new(raceOf(f)), f.Severity()
 	}

@@ -1,6 +1,9 @@
 package search
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // Under some schedules a quick test takes a minute, as in a livelock. Such a run is never stopped early, because it may
 // be a failure that does not come again. Instead the search is extended by the time that exceeds the run's slice.
@@ -25,6 +28,9 @@ func (s *sharing) refund(test int, first, took time.Duration) {
 	defer s.mu.Unlock()
 	t := &s.tests[test]
 	slice := max(s.minSlice, sliceGrowth*t.took)
+	if took > s.longest && first > slice {
+		s.longest, s.longestOf = took, s.seen[test].report.Scenario
+	}
 	if s.minSlice == 0 || first <= slice {
 		return
 	}
@@ -32,4 +38,15 @@ func (s *sharing) refund(test int, first, took time.Duration) {
 	// Runs that exceed their slices at the same time count once.
 	lost := min(took-slice, time.Since(s.refundedAt))
 	s.until, s.refunded, s.refundedAt = s.until.Add(lost), s.refunded+lost, time.Now()
+}
+
+// describeOverrun returns a line if an unusually long run has made the search exceed its time by a quarter.
+func (s *scheduler) describeOverrun() string {
+	limit := max(s.env.For, s.env.MaxFor)
+	if s.shared == nil || s.lasted-limit <= limit/4 || s.shared.longest <= max(limit/4, time.Second) {
+		return ""
+	}
+	return fmt.Sprintf("the search has exceeded its time by %v: one run of %s took %v, so a goroutine may spin "+
+		"under some schedules\n", (s.lasted - limit).Round(time.Second), s.shared.longestOf,
+		s.shared.longest.Round(time.Second))
 }

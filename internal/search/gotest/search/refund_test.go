@@ -3,6 +3,7 @@ package search
 import (
 	"context"
 	"io"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -71,4 +72,26 @@ func TestSlowProgramsAreNeitherAFailureNorAPass(t *testing.T) {
 	require.Empty(t, slow.Found)
 	require.Empty(t, slow.Unknown)
 	require.Equal(t, "1 run timed out", slow.account.Doubts())
+}
+
+func TestARunThatMakesTheSearchLateIsNamed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		suite := scriptOf("TestA: pass*4 slow pass\nTestB: pass", t.TempDir())
+		suite.takes = time.Second
+		c := Config{Suite: suite, For: 40 * time.Second, Parallel: 1, Out: &out, Err: io.Discard}
+		r, _ := New(t.Context(), c).Search()
+		require.Regexp(t, `exceeded its time by \S+: one run of shop.TestA took `, out.String())
+		require.Greater(t, r.Took, time.Minute)
+	})
+}
+
+func TestTheTimeOfASearchIncludesItsBaselines(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		suite, began := scriptOf("TestA: pass", t.TempDir()), time.Now()
+		suite.takes = time.Second
+		c := Config{Suite: suite, Seeds: 1, For: time.Hour, Out: io.Discard, Err: io.Discard}
+		r, _ := New(t.Context(), c).Search()
+		require.Equal(t, time.Since(began), r.Took)
+	})
 }

@@ -138,6 +138,9 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	if filepath.Dir(kept.Path) == p.env.Folder {
 		p.env.Recorder.Replayed(replayed)
 	}
+	if accepted != "" && replayed.Verdict != explore.Gone && !k.stored.HasValues(replayed.Outcome.Failure) {
+		replayed.Verdict = explore.OtherFailure
+	}
 	if replayed.Verdict != explore.Gone && (accepted == "" || replayed.Verdict != explore.OtherFailure) {
 		p.addFailing(test, k, replayed)
 		return
@@ -179,6 +182,7 @@ func (p *replayer) addFailing(test run.Test, k *knownFailure, r findings.Replaye
 	}
 	if earlier != nil && isListed {
 		earlier.also = slices.Concat(earlier.also, k.also)
+		earlier.stored.Fixed = earlier.stored.Fixed.Common(k.stored.Fixed)
 	}
 	p.recorder.record(k.finding)
 }

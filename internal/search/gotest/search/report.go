@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
-	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/search/assertions"
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
@@ -19,13 +18,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
-	"github.com/windtunnel/windtunnel/internal/search/gotest/subtests"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
-	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -38,19 +35,25 @@ type reducer struct {
 	splitter *splitter
 	tests    map[string]run.Test // by scenario
 	failing  failingRuns
+	samples  sampledFailures
 	delays   []overlay.Taken // each of these delays alone has caused an earlier failure
 	// overtime is the time spent beyond the limit for shrinking. It is not deducted from the time for later failures.
 	overtime time.Duration
-	progress *shrinkProgress
+	progress shrinkProgress
 	built    []string // the packages that have been built for plain go test
 }
 
 // explainer returns an Explainer whose first build of each package counts as overtime: it compiles all dependencies.
 func (r *reducer) explainer() explain.Explainer {
 	x := r.build.explainer()
-	x.Built = func(p gotest.Package, took time.Duration) {
-		if !slices.Contains(r.built, p.Path) {
-			r.built, r.overtime = append(r.built, p.Path), r.overtime+took
+	x.Building = func(p gotest.Package) func() {
+		began := time.Now()
+		r.progress.enter(compiling)
+		return func() {
+			r.progress.enter(confirming)
+			if !slices.Contains(r.built, p.Path) {
+				r.built, r.overtime = append(r.built, p.Path), r.overtime+time.Since(began)
+			}
 		}
 	}
 	return x
@@ -158,7 +161,7 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
 	began, total := time.Now(), r.timeForReports()
-	r.progress = &shrinkProgress{failures: len(found)}
+	r.progress.failures = len(found)
 	stop := r.env.sayProgress(r.progress.String)
 	spent := func() time.Duration { return time.Since(began) - r.overtime }
 	reduced := r.reduceAll(found, total, spent)
@@ -171,6 +174,9 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 	// Only a reduced failure shows its final kind.
 	slices.SortStableFunc(reduced, func(a, b explain.Finding) int { return cmp.Compare(a.Kind, b.Kind) })
 	all, merged := r.env.Suite.Merge(append(all, reduced...))
+	for i := range all {
+		r.describeValues(&all[i])
+	}
 	for _, f := range merged {
 		if file, err := explore.ReadFile(f.File); err == nil {
 			r.replayer.unwritten = append(r.replayer.unwritten, findings.Kept{Path: f.File, File: file})
@@ -273,6 +279,9 @@ func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation,
 	for _, name := range f.Also {
 		stored.Also = append(stored.Also, topOf(lastMember(name)))
 	}
+	if r.env.traits.AreGoTests {
+		stored.Samples = r.samples.of(test.Package, e.Cause)
+	}
 	if test.Name != e.Test.Name {
 		stored.RatedTest = test.Name
 	}
@@ -280,6 +289,7 @@ func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation,
 		stored.TypeTest = g.Source(test)
 	}
 	if reduced {
+		r.progress.enter(measuring)
 		r.addRates(&stored, e, limit)
 	}
 	r.write(f, e, stored)
@@ -306,73 +316,6 @@ func (r *reducer) shrink(
 	e, err := x.Explain(r.env.ctx, test, found.Found, r.failing.others(test, found.Found), limit)
 	r.overtime += e.Overtime
 	return e, err
-}
-
-// write writes the failure file of a finding, and the files beside it.
-func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settings.Config) {
-	if p := e.Test.Package; settings.Read(e.File.Config).Races == "" { // A group of windtunnel races has no test files.
-		stored.TestFiles = evidence.TestFilesIn(p.Module, p.Folder)
-		stored.Copies = evidence.CopiesOf(p.Module, stored.Lines)
-		stored.CheckHashes = evidence.CheckHashes(p.Module, stored.Lines)
-		stored.Subtest = subtests.Failing(r.env.ctx, e.Test, e.Narrative.Run.Records)
-	}
-	file := e.File
-	file.Config = stored.AddTo(file.Config)
-	if file.Failure.Invariant { // Other messages identify their failures, and have lost the secrets that all runs know.
-		file.Failure.Message = f.Secrets.Hide(file.Failure.Message)
-	}
-	folder := cmp.Or(r.env.Folder, e.Test.Package.FailureFolder(WorkingFolder()))
-	path, err := r.replayer.recorder.write(findings.PathIn(folder, file), file)
-	if err != nil {
-		r.env.problem(err)
-		return
-	}
-	if r.env.Folder == "" {
-		r.env.warn(findings.IgnorePages(folder))
-	}
-	f.File, f.Replay, f.Variables = path, r.env.replayCommand(path), r.env.With.SecretNames(r.env.Args)
-	r.keepDisks(f, e)
-	writeCluster(r.env, f, findings.Kept{Path: f.File, File: e.File}, e.Narrative)
-}
-
-// keepDisks writes the disks of a cluster, as the power cuts of a failure leave them, beside its file: an ordinary
-// build of the program can be started on them.
-func (r *reducer) keepDisks(f *explain.Finding, e explain.Explanation) {
-	if !e.Narrative.HasDisksToKeep() || r.env.ctx.Err() != nil {
-		return
-	}
-	folder := findings.Beside(f.File, ".disks")
-	keep := run.Options{Chooser: choice.NewReplayer(e.File.Choices, nil), Keep: folder}
-	if _, err := e.Test.Run(r.env.ctx, keep); err != nil {
-		r.env.problem(fmt.Errorf("keep the disks of a failure: %w", err))
-		return
-	}
-	// Keep the disks out of git: they may be large, and can be recreated from the failure file.
-	r.env.problem(os.WriteFile(filepath.Join(folder, ".gitignore"), []byte("*\n"), 0o600))
-	f.Disks = ShortPath(folder)
-}
-
-// writeCluster writes the space-time diagram of a cluster's failure, and the output of its nodes, beside its file.
-func writeCluster(env *env, f *explain.Finding, kept findings.Kept, a narrative.Narrative) {
-	if a.Cluster == nil || a.Cluster.Outcome.Failure == nil {
-		return
-	}
-	kept.File.Failure.Message = f.Secrets.Hide(kept.File.Failure.Message)
-	page, err := findings.Replayed{Kept: kept, Answer: *a.Cluster}.Failure(f.Replay).WritePage()
-	if err != nil {
-		env.Warn(err)
-	} else {
-		f.Page = ShortPath(page)
-	}
-	if len(a.Log) == 0 {
-		return
-	}
-	log := findings.Beside(kept.Path, ".log")
-	if err := outfile.Write(log, a.Log.Bytes()); err != nil {
-		env.Warn(fmt.Errorf("output of the nodes: %w", err))
-		return
-	}
-	f.Log = ShortPath(log)
 }
 
 // unreduced describes a failing run as it was found.

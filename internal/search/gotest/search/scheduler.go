@@ -25,6 +25,7 @@ type scheduler struct {
 	began     time.Time         // when Config.For began
 	built     time.Duration     // the time that had been spent on building programs at began
 	took      time.Duration     // the time of the campaigns
+	lasted    time.Duration     // the time of searchTests, which includes the baselines
 	overtime  time.Duration     // see inOvertime
 
 	all    []*candidate // tests and subtests
@@ -47,6 +48,7 @@ func (s *scheduler) left() time.Duration {
 // runs to count as searched, then each subtest of a suite does, and then all share the remaining time.
 func (s *scheduler) searchTests(all []run.Test) {
 	s.began, s.built = time.Now().Add(-s.chargePlan()), s.build.Programs.Took()
+	defer func(began time.Time) { s.lasted = time.Since(began) }(time.Now())
 	s.env.Recorder.OnSave(func() error {
 		s.env.Recorder.CountAssertions(s.roster.tally.Counts(nil))
 		return nil

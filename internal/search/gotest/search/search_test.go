@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -140,9 +141,15 @@ func TestASlowConfirmationLeavesTimeToShrinkOtherFailures(t *testing.T) {
 }
 
 func TestOnlyTheFirstPlainBuildOfAPackageIsOvertime(t *testing.T) {
-	r := New(t.Context(), Config{}).reducer
-	for _, path := range []string{"a", "a", "b"} {
-		r.explainer().Built(gotest.Package{Path: path}, time.Minute)
-	}
-	require.Equal(t, 2*time.Minute, r.overtime)
+	synctest.Test(t, func(t *testing.T) {
+		r := New(t.Context(), Config{}).reducer
+		for _, path := range []string{"a", "a", "b"} {
+			done := r.explainer().Building(gotest.Package{Path: path})
+			time.Sleep(time.Minute)
+			require.Contains(t, r.progress.String(), "compiling for plain go test")
+			done()
+			require.Contains(t, r.progress.String(), "confirming")
+		}
+		require.Equal(t, 2*time.Minute, r.overtime)
+	})
 }

@@ -47,7 +47,7 @@ type part struct {
 
 // whyUnconfirmed returns why a failure that the part has had alone is set aside.
 func (p *part) whyUnconfirmed(found explore.Found) account.Reason {
-	return p.unconfirmed[verdict.IdentityOf(p.test.Package, found.Outcome.Failure)]
+	return p.unconfirmed[p.test.Identity(found.Outcome.Failure)]
 }
 
 const (

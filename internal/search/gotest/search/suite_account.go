@@ -28,7 +28,8 @@ func (r *roster) addSuiteAccounts() {
 		}
 	}
 	if !r.env.traits.AreGoTests { // Otherwise Engine.Search prints it.
-		r.env.printAccount(Result{Tests: r.accounted}.Account())
+		all := Result{Tests: r.accounted}
+		r.env.printAccount(all, all.Account())
 	}
 }
 

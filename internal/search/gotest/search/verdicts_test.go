@@ -100,7 +100,7 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 	case "other", "leak", "idle": // An idle goroutine ends when its timer fires.
 		r.Passed, r.Hash = true, 1
 		if end == "leak" || end == "idle" && !p.AwaitsTimers {
-			r.Left = 1
+			r.Left, r.Records.Entries = 1, append(r.Records.Entries, records.Entry{Kind: records.Left, Text: "stack"})
 		}
 	case "slow", "sleep":
 		r.Passed, takes = true, 3*time.Minute/2

@@ -26,6 +26,7 @@ type searchWatch struct {
 	known    *knownFailures
 	tests    map[string]run.Test // by scenario
 	failing  failingRuns
+	samples  sampledFailures
 
 	started, printed time.Time
 	runs, failed     int
@@ -73,6 +74,7 @@ func (w *searchWatch) recordBaseline(c *candidate) {
 		if w.env.traits.ShowsFirstRuns {
 			w.runs++
 		}
+		w.samples.add(c.test.Package, found.Outcome.Failure)
 		w.known.countMessage(c.test.ScenarioName(), found.Outcome.Failure)
 		if w.known.find(c.test.ScenarioName(), found.Outcome.Failure) == nil {
 			w.settle(name, findingOf(c.test, found.Outcome.Failure, nil))
@@ -89,6 +91,7 @@ func (w *searchWatch) recordBaseline(c *candidate) {
 func (w *searchWatch) sawPlanned(ran run.Planned) {
 	if ran.Outcome.Failure != nil {
 		w.failing.add(ran)
+		w.samples.add(ran.Test.Package, ran.Outcome.Failure)
 	}
 	w.saw(ran.Ran)
 }
@@ -169,7 +172,7 @@ type failureID struct {
 }
 
 func idIn(scope string, test run.Test, f *explore.Failure) failureID {
-	return failureID{scope, verdict.IdentityOf(test.Package, f)}
+	return failureID{scope, test.Identity(f)}
 }
 
 // failingRuns has some runs of each failure of each scenario.

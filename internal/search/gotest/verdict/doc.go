@@ -25,7 +25,8 @@
 //
 // A data race, a test that does not end, a complaint of goleak and a broken invariant have only their key. A finding of
 // ops.Check without a line is compared by the operations that its shrunk program calls concurrently. An accepted file
-// without the key "whole message" is compared by the first three lines of its message.
+// without the key "whole message" is compared by the first three lines of its message. An accepted file with the key
+// "messages v1" covers only the failures that have the values which all of its [Samples] share.
 //
 //simvet:outside it describes other processes
 package verdict

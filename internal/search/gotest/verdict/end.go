@@ -52,14 +52,27 @@ func (j judge) end() *explore.Failure {
 	return nil
 }
 
-// race describes the first data race.
+// race describes the first data race that is not skipped, or else the first one.
 func (j judge) race() *explore.Failure {
 	report, frames := j.raceReport()
 	if j.released {
-		frames = j.log.Race
-	} else {
-		frames = slices.DeleteFunc(slices.Clone(frames), isWrapper)
+		return j.raceAt(j.log.Race, report)
 	}
+	first := j.raceAt(slices.DeleteFunc(slices.Clone(frames), isWrapper), report)
+	f := first
+	for j.skipsRace != nil && j.skipsRace(f) {
+		_, rest, hasMore := strings.Cut(report, raceWarning)
+		if !hasMore {
+			return first
+		}
+		own, _, _ := strings.Cut(rest, raceEnd)
+		f, report = j.raceAt(slices.DeleteFunc(framesOf(own, raceFrame), isWrapper), rest), rest
+	}
+	return f
+}
+
+// raceAt describes the data race with which a text begins. frames are those of its access.
+func (j judge) raceAt(frames []records.Frame, report string) *explore.Failure {
 	f := j.locate(DataRace, frames)
 	f.Message = "data race" + clipStacks(program.WithoutInternals(report)) + j.laterRaces(report)
 	return f

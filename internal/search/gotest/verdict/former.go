@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/message"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
@@ -22,6 +23,7 @@ type Stored struct {
 	// OnlyFirstLines reports that the version that wrote the file has compared only the beginning of messages. The file
 	// then stands for all failures with that beginning, which had no files of their own.
 	OnlyFirstLines bool
+	Fixed          message.Values // see HasValues
 
 	pkg    gotest.Package
 	traced []string // the present positions of the lines that could be followed through the edits of the module
@@ -30,7 +32,8 @@ type Stored struct {
 // StoredIn returns the failure of a file, with the positions that its lines have in the package now.
 func StoredIn(p gotest.Package, file explore.File, guessed bool) Stored {
 	s := Stored{Failure: CauseOf(file), Guessed: guessed, pkg: p}
-	s.OnlyFirstLines = !settings.Read(file.Config).WholeMessage
+	config := settings.Read(file.Config)
+	s.OnlyFirstLines, s.Fixed = !config.WholeMessage, Samples(config.Samples).Fixed(p)
 	if s.Invariant {
 		return s
 	}

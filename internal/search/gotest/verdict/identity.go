@@ -18,6 +18,9 @@ type Identity struct {
 	Form    string // the words at the beginning of the message, without its values
 	Phrases string // the words of the whole message; see message.Vocabulary.Phrases
 	Waits   string // the sorted lines at which the goroutines of a deadlock or a leak wait, each once
+	// AcceptedBy tells apart failures that differ only in values, if a file accepts some of them. Only
+	// run.Test.Identity sets it.
+	AcceptedBy string
 }
 
 // IdentityOf returns the identity of a failure of a package's tests. It reads only what a failure file keeps.

@@ -58,8 +58,3 @@ func OperationsOf(f *explore.Failure) (names Operations) {
 func (o Operations) Include(others Operations) bool {
 	return !slices.ContainsFunc(others, func(name string) bool { return !slices.Contains(o, name) })
 }
-
-// Explains reports whether f has the identity of a simpler failure, and all of its Operations.
-func Explains(p gotest.Package, simpler, f *explore.Failure) bool {
-	return f != nil && Same(p, simpler, f) && OperationsOf(f).Include(OperationsOf(simpler))
-}

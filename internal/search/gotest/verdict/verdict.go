@@ -60,6 +60,8 @@ type Rules struct {
 	Programs bool
 	// Timeout, unless it is 0, is the virtual time after which a test has failed, although it would pass later.
 	Timeout time.Duration
+	// SkipsRace, if it is set, selects the data races that are the failure of a run only if it has no other race.
+	SkipsRace func(*explore.Failure) bool
 }
 
 // judge has what the verdict of one process follows from.
@@ -69,12 +71,13 @@ type judge struct {
 	log records.Log
 	// released makes the judge name failures as some released versions do: a waiting test after the innermost line of
 	// a dependency, and a data race after the outermost line of its goroutine.
-	released bool
+	released  bool
+	skipsRace func(*explore.Failure) bool // see Rules.SkipsRace
 }
 
 // Of returns the verdict of a run of a test of a package.
 func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
-	j := judge{pkg: p, run: r, log: r.Records}
+	j := judge{pkg: p, run: r, log: r.Records, skipsRace: rules.SkipsRace}
 	v := Verdict{Skipped: skips(j.log), PlaysPrograms: playsPrograms(j.log)}
 	v.LeftAt = j.leftAt()
 	v.Throttled = j.log.Has(records.Throttled)
@@ -86,7 +89,7 @@ func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
 	switch {
 	case j.failed(rules):
 		j.describe(&v)
-	case r.Left > 0 && rules.Leaks:
+	case r.Left > 0 && rules.Leaks && j.left() != "": // Left also counts the runtime's goroutine for cleanups.
 		v.Failure = j.leak()
 	case rules.Timeout > 0 && OwnDuration(r) > rules.Timeout:
 		v.Failure = j.timeout(rules.Timeout)

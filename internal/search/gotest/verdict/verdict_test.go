@@ -65,6 +65,8 @@ func TestGoroutinesThatAreLeftFailOnlyByTheRules(t *testing.T) {
 	v := Of(queue, r, Rules{})
 	require.Nil(t, v.Failure)
 	require.Equal(t, []string{"queue.clean at queue/queue.go:7"}, v.LeftAt, "each place once, and none of net/http")
+	r.Records.Entries = []records.Entry{{Kind: records.Ended}}
+	require.Nil(t, Of(queue, r, Rules{Leaks: true}).Failure, "only a goroutine of the runtime is left")
 	require.Nil(t, Of(queue, ends()["goleak in TestMain"].run, Rules{Programs: true}).Failure)
 	require.NotNil(t, Of(queue, ends()["os.Exit"].run, Rules{Programs: true}).Failure)
 }

@@ -50,6 +50,7 @@ type Config struct {
 	Also        []string // other tests of the package that have had the same failure
 	// WholeMessage says that the search has told failures apart by their whole messages, not only by the first lines.
 	WholeMessage bool
+	Samples      []string // messages of the failure that show which values vary: verdict.Samples
 }
 
 // Place is a line of source, with the data that is needed to find it again after an edit.
@@ -103,6 +104,7 @@ const (
 	placesKey    = "places v1"
 	alsoKey      = "also in"
 	wholeKey     = "whole message"
+	samplesKey   = "messages v1"
 	rateKey      = "failure rate"
 	ratedKey     = "failure rate of"
 	busyKey      = "failure rate on a busy machine"
@@ -126,6 +128,9 @@ func Read(config map[string]string) Config {
 	}
 	if Decode(Document(config[placesKey]), &c.Places) != nil {
 		c.Places = nil
+	}
+	if Decode(Document(config[samplesKey]), &c.Samples) != nil {
+		c.Samples = nil
 	}
 	c.Also = slices.Collect(strings.FieldsSeq(config[alsoKey]))
 	copies, after, _ := strings.Cut(config[copiesKey], " ")
@@ -177,6 +182,7 @@ func (c Config) Write(put func(key, value string)) {
 	putIf(len(c.Places) > 0, placesKey, string(Encode(c.Places)))
 	putIf(len(c.Also) > 0, alsoKey, strings.Join(c.Also, " "))
 	putIf(c.WholeMessage, wholeKey, "true")
+	putIf(len(c.Samples) > 0, samplesKey, string(Encode(c.Samples)))
 	putIf(c.Rate.IsKnown(), rateKey, c.Rate.stored())
 	putIf(c.RatedTest != "", ratedKey, c.RatedTest)
 	putIf(c.Busy, busyKey, "true")
