@@ -3,6 +3,7 @@
 //	b, found := browser.Find()
 //	b.Picture(ctx, url, "report.png", browser.View{Width: 390, Dark: true})
 //	b.Text(ctx, url)
+//	window, err := b.Start(ctx)     for a test that clicks, and waits for changes
 //
 // The browser can reach 127.0.0.1 and files only: it resolves no names, and its own traffic is turned off. A machine
 // without one has no pictures, and a test then checks less.
@@ -78,6 +79,15 @@ func (b Browser) PDF(ctx context.Context, url, file string) error {
 	return err
 }
 
+func (b Browser) command(ctx context.Context, profile string, args ...string) *exec.Cmd {
+	return exec.CommandContext(ctx, b.path, append([]string{
+		"--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--no-first-run", "--disable-sync",
+		"--disable-background-networking", "--disable-component-update", "--disable-default-apps", "--no-proxy-server",
+		"--disable-domain-reliability", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+		"--user-data-dir=" + profile,
+	}, args...)...)
+}
+
 func (b Browser) run(ctx context.Context, args ...string) (string, error) {
 	profile, err := os.MkdirTemp("", "browser")
 	if err != nil {
@@ -85,12 +95,7 @@ func (b Browser) run(ctx context.Context, args ...string) (string, error) {
 	}
 	defer scratch.Remove(profile)
 	var out, problems bytes.Buffer
-	command := exec.CommandContext(ctx, b.path, append([]string{
-		"--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--no-first-run", "--disable-sync",
-		"--disable-background-networking", "--disable-component-update", "--disable-default-apps", "--no-proxy-server",
-		"--disable-domain-reliability", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-		"--user-data-dir=" + profile,
-	}, args...)...)
+	command := b.command(ctx, profile, args...)
 	command.Stdout, command.Stderr = &out, &problems
 	command.WaitDelay = time.Second
 	if err := command.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {

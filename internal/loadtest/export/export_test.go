@@ -150,3 +150,13 @@ func TestJUnitHasATestForEachThreshold(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(data), `failures="0"`, "the job accepts the load that was lost")
 }
+
+func TestMarkdownSaysThatAllResponsesWereRedirects(t *testing.T) {
+	d := result()
+	for status, want := range map[uint16]bool{302: true, 304: false, 200: false} {
+		d.Causes = []results.Cause{{Outcome: "ok", Status: status, Cause: "status 302", Count: 14}}
+		text, err := Markdown(d)
+		require.NoError(t, err)
+		require.Equal(t, want, strings.Contains(string(text), "responses were redirects (status 302)"), status)
+	}
+}

@@ -34,6 +34,7 @@ type row struct {
 	keep     time.Time         // until when headline is current
 	final    bool              // headline is current for ever
 	asked    time.Time
+	polls    polls
 }
 
 // NewHeadlines returns a reader of headlines. Nothing else may follow jobs with the client.
@@ -97,6 +98,8 @@ func (h *Headlines) read(job string, r *row) {
 	case err != nil:
 		r.headline = nil // Old figures would look current.
 	case d.Live != nil:
+		r.polls.take(time.Now(), status, nil, status)
+		d.Live.Stale = r.polls.staleness(time.Now(), 0, jobOf(h.gate, status).criteria.Recording.Window)
 		r.headline = new(d.Headline())
 	default:
 		r.headline, r.final, r.keep = new(d.Headline()), d.Complete, time.Now().Add(rereadAfter)

@@ -29,7 +29,7 @@ func (j Job) Badge() badge {
 		return verdictBadge(h.Verdict)
 	case j.Place > 0:
 		return badge{"", fmt.Sprintf("%s, place %d in the queue", state, j.Place)}
-	case h.Paused || h.HasLost:
+	case h.Paused || h.HasLost || h.Stale:
 		return badge{"warn", state}
 	default:
 		return badge{"", state}
@@ -39,7 +39,7 @@ func (j Job) Badge() badge {
 // Details explains Badge.
 func (j Job) Details() string {
 	if h := j.Headline; h != nil && h.Verdict != "" {
-		return j.State.String() + ": " + h.Reason
+		return j.State.String() + " · " + h.Reason
 	}
 	return redact.New().Hide(j.Message)
 }

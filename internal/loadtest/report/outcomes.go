@@ -22,7 +22,7 @@ type outcomeRow struct {
 // outcomesOf returns the requests that have ended, and then the rest of the plan, as far as there are any.
 func outcomesOf(d *results.Document) (tables []outcomeTable) {
 	for _, t := range []outcomeTable{
-		{"Ended", "Share of the ended", []outcomeRow{
+		{"Ended", "Share of ended requests", []outcomeRow{
 			{"ok", "good", d.OK, d.Ended(), results.CausesOf(d.Causes, "ok")},
 			{"failed", "bad", d.Failed, d.Ended(), results.CausesOf(d.Causes, "failed")},
 			{"no response", "warn", d.Unknown, d.Ended(), results.CausesOf(d.Causes, "unknown")},

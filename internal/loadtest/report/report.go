@@ -162,16 +162,17 @@ func tilesOf(d *results.Document) []tile {
 	if d.Iterations != nil {
 		planned = fmt.Sprintf("in %s iterations", grouped(d.Iterations.Started()))
 	}
-	if d.Live != nil && d.Live.InFlight > 0 {
-		planned += ", " + grouped(d.Live.InFlight) + " more in flight"
-	}
 	out := []tile{{"Requests", grouped(d.Requests), planned, ""}}
 	if s := d.Series; s != nil && s.LengthMS > 0 {
 		rate := number(d.Rate)
 		if d.Rate == 0 && d.Measured == nil { // results of older versions have no rate
 			rate = mean(d, float64(d.Requests))
 		}
-		out = append(out, tile{"Rate", rate + "/s", "sent", ""})
+		note := "sent"
+		if d.Live != nil && d.Live.InFlight > 0 {
+			note += ", " + grouped(d.Live.InFlight) + " in flight"
+		}
+		out = append(out, tile{"Rate", rate + "/s", note, ""})
 	}
 	if d.Throughput > 0 {
 		out = append(out, tile{"Throughput", number(d.Throughput) + "/s", "responses", ""})

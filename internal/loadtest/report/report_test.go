@@ -215,3 +215,47 @@ func TestAnInterruptedRunShowsTheErrorsOfItsRequests(t *testing.T) {
 	require.NotContains(t, page.String(), "a worker was lost")
 	require.Equal(t, 1, strings.Count(page.String(), "not sent"), "in the table, and not in the chart of errors")
 }
+
+func TestACancelledRunHasOneBannerAndNoVerdict(t *testing.T) {
+	page := written(t, &results.Document{
+		State: "CANCELLED", ExitCode: exitcode.Cancelled, Reason: "the run was cancelled",
+		Message: "cancelled: interrupted", Planned: 200, Requests: 134, OK: 134,
+		NotSent: map[string]uint64{"cancelled": 66}, Iterations: &results.Iterations{OK: 46, Interrupted: 21},
+	})
+	require.Contains(t, page, ">no verdict<")
+	require.Equal(t, 1, strings.Count(page, `class="message`))
+	require.Contains(t, page, ">the run was cancelled (interrupted)<")
+	require.Contains(t, page, "in 67 iterations")
+	require.Regexp(t, `(?s)Share of ended requests.*>100 %<.*Share of the plan.*>33 %<`, page)
+}
+
+// The client has lost its gate, so the last state that it knows is RUNNING.
+func TestTheReportOfARunWithoutAResultIsNotLive(t *testing.T) {
+	require.Contains(t, written(t, &results.Document{State: "RUNNING", ExitCode: exitcode.Incomplete}), ">no verdict<")
+}
+
+func TestTheTimeInTheQueueIsShownApart(t *testing.T) {
+	d := &results.Document{State: "QUEUED", ElapsedMS: 6700, WaitedMS: 6700, Live: &results.Live{Place: 2}}
+	require.Contains(t, written(t, d), "waiting for 6.7s, place 2 in the queue")
+	d.State, d.ElapsedMS, d.Live = "COMPLETED", 16700, nil
+	require.Contains(t, written(t, d), "ran for 10s, after 6.7s in the queue")
+}
+
+func TestTheDetailsOfAReportAreForPeople(t *testing.T) {
+	start := time.Date(2026, 11, 25, 14, 2, 0, 0, time.UTC)
+	causes := results.Counts{Causes: []results.Cause{{Cause: "status 503", Count: 1}}}
+	page := written(t, &results.Document{
+		WarmUpMS: 5000, Series: &series.Series{Start: start},
+		Measured: &results.Measured{Workflows: []results.Workflow{{Name: "buy", Counts: causes}}},
+		Failures: []results.Failure{
+			{Workflow: "buy", Cause: "status 503", At: start.Add(time.Second)},
+			{Workflow: "buy", Cause: "status 503", At: start.Add(9 * time.Second)},
+		},
+		Plan: []results.Plan{{Workflow: "buy", Closed: true, Iterations: true}},
+		Lost: []results.Lost{{At: "2026-11-25T14:02:10.005Z"}},
+	})
+	require.Equal(t, 1, strings.Count(page, "in the warm-up</b>"))
+	require.Regexp(t, `at 14:02:01.000, after \S+ <b>in the warm-up`, page)
+	require.NotContains(t, page, "0 iterations")
+	require.Contains(t, page, "<td>14:02:10 UTC</td>")
+}

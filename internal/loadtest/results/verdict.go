@@ -92,6 +92,7 @@ type Headline struct {
 	ExitCode int
 	Paused   bool
 	HasLost  bool // a live job has lost load
+	Stale    bool // a live job's figures are not current
 	Ran      time.Duration
 
 	Planned, Requests uint64 // Planned is 0 if it is not known
@@ -105,8 +106,8 @@ func (d *Document) Headline() Headline {
 	m := d.AsMeasured()
 	return Headline{
 		Verdict: d.Verdict(), Reason: d.Explanation(), ExitCode: d.ExitCode, Paused: d.Live != nil && d.Live.Paused,
-		HasLost: d.Live != nil && len(d.Live.Losses) > 0,
-		Ran:     d.Ran(), Planned: m.Planned, Requests: m.Requests, Errors: m.Errors(), Ended: m.Ended(),
+		HasLost: d.Live != nil && len(d.Live.Losses) > 0, Stale: d.Live != nil && d.Live.Stale != "",
+		Ran: d.Ran(), Planned: m.Planned, Requests: m.Requests, Errors: m.Errors(), Ended: m.Ended(),
 		P50: m.Latency.P50, P99: m.Latency.P99, WarmingUp: d.Live != nil && m.Requests == 0 && d.Requests > 0,
 	}
 }
@@ -114,6 +115,8 @@ func (d *Document) Headline() Headline {
 // State returns the state of the job as lists show it: "RUNNING, warm-up" or "PAUSED" in place of the gate's RUNNING.
 func (h *Headline) State(ofGate string) string {
 	switch {
+	case h.Stale:
+		return ofGate + ", not current"
 	case h.Paused:
 		return "PAUSED"
 	case h.HasLost:

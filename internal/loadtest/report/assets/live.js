@@ -1,7 +1,7 @@
 // Asks the server for one update after the other, until the last. A stream of updates would hold one of the six
 // connections that a browser has to a server, and nothing would tell that it was silently dropped.
 (async () => {
-  const warnAfter = 5000, giveUpAfter = 10000, retryAfter = 2000, maxPress = 2000; // milliseconds
+  const warnAfter = 5000, giveUpAfter = 10000, retryAfter = 2000, maxPress = 5000; // milliseconds
   const main = document.querySelector("main");
   const state = document.getElementById("connection"), held = document.getElementById("held");
   const sleep = (time) => new Promise((resume) => setTimeout(resume, time));
