@@ -195,7 +195,7 @@ func newHead(runStory story.Story, file explore.File) head {
 		Build: strings.TrimSpace(strings.Join([]string{file.Go, file.Arch, file.Commit}, " ")),
 		Trace: file.TraceHash, Matters: runStory.Matters(), Origin: runStory.Origin(),
 		Drawn: [][2]string{}, Faults: []string{},
-		Source: lines.Text(runStory.Outcome, runStory.Choices, runStory.Flips),
+		Source: lines.NearestFirst(runStory.Outcome, runStory.Choices, runStory.Flips),
 	}
 	for _, setting := range runStory.Outcome.Config {
 		h.Drawn = append(h.Drawn, [2]string{setting.Name, setting.Value})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -22,12 +23,38 @@ const (
 // Text describes the delays among the choices that shrinking has kept, and the tasks that wait. flips has the results
 // of the run without each choice, as far as they are known.
 func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip) string {
+	return describe(o, kept, flips, false)
+}
+
+// NearestFirst is Text for a reader who sees only its beginning: the delay that is nearest to the failure comes first.
+func NearestFirst(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip) string {
+	return describe(o, kept, flips, true)
+}
+
+// nearestFirst returns the delays of the task that has failed and then the others, each with the latest first.
+func nearestFirst(all []delay, failure *explore.Failure) []delay {
+	var own, others []delay
+	for _, d := range slices.Backward(all) {
+		if failure != nil && d.Choice.Lane == failure.Who {
+			own = append(own, d)
+		} else {
+			others = append(others, d)
+		}
+	}
+	return append(own, others...)
+}
+
+func describe(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip, byNearness bool) string {
 	if len(o.Sites) == 0 {
 		return ""
 	}
+	all := delays(o, kept, race.Find(o, kept, nil))
+	if byNearness {
+		all = nearestFirst(all, o.Failure)
+	}
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for _, d := range delays(o, kept, race.Find(o, kept, nil)) {
+	for _, d := range all {
 		writeDelay(w, d, flips[d.Choice.Key].Passes)
 	}
 	tasks, facts := waiting(o)

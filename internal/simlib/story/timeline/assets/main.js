@@ -340,7 +340,7 @@ function start() {
     app.redraw();
   });
   app.pinned = false;
-  app.scroller.focus();
+  app.scroller.focus({ preventScroll: true });
 }
 
 start();
