@@ -221,7 +221,7 @@ func (v viewCheck) checkCommands() {
 		`, {requests} of {planned} requests sent: {errors} failed.*? p99 {p99}.* {verdict}: {reason}$`)
 	var status struct {
 		results.Document
-		Lost []string // In a result, these are objects.
+		Lost []string `json:"lost"` // In a result, these are objects.
 	}
 	require.NoError(v.t, json.Unmarshal([]byte(v.command("status", job, "--json")), &status))
 	figures := func(d *results.Document) string {
