@@ -25,7 +25,7 @@ func TestAJourneyThatWasNotSentCountsWithAllItsSteps(t *testing.T) {
 	}
 	tally.NotSent(stats.Cancelled, 20)
 	w := protocol.WorkflowResult{
-		Workflow: "buy",
+		Workflow:    "buy",
 		Datacenters: []protocol.DatacenterEnd{{Datacenter: "dc", Totals: tally.Counts}},
 	}
 	w.Count("dc", &tally)
