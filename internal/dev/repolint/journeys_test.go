@@ -25,7 +25,7 @@ func TestFunctionsThatTheArchitectureNamesExist(t *testing.T) {
 		}
 	}
 	rows := namedFunction.FindAllSubmatch(page, -1)
-	require.Len(t, rows, 28, "six of a choice, eight of a test, six of a race, eight of a request")
+	require.Len(t, rows, 29, "six of a choice, eight of a test, six of a race, nine of a request")
 	for _, row := range rows {
 		file, function := string(row[1]), string(row[2])
 		assert.True(t, declared[[2]string{file, function}], "%s has no function %s", file, function)
