@@ -72,7 +72,9 @@ func (p *part) countInArrivals() {
 		}
 		sent, planned = sent+float64(n*float64(ownSent)), planned+float64(n*float64(ownPlanned))
 	}
-	p.Counts, p.Planned = stats.Counts{OK: uint64(sent)}, planned
+	if planned > 0 { // Otherwise all measured requests belong to iterations that have begun in the warm-up.
+		p.Counts, p.Planned = stats.Counts{OK: uint64(sent)}, planned
+	}
 }
 
 // weighLoss applies the threshold worker_lost to a part, since half of a small workflow disappears in the load of the
