@@ -52,7 +52,7 @@ func (f *figures) lateShare() float64 {
 }
 
 // spanOf returns the span of the workflows that have a condition's requests, and the duration of their rate. That is
-// longer if some of the sent requests belong to iterations of the warm-up.
+// longer if some of the sent requests belong to iterations of the warm-up, but at most by the warm-up.
 func spanOf(
 	c *threshold.Condition, course *series.Recorder, measured *series.Measured, warmUp time.Duration, sent uint64,
 ) (span series.Span, duration time.Duration) {
@@ -66,7 +66,7 @@ func spanOf(
 	}
 	span = course.Span(workflows, warmUp)
 	if own := float64(sent) - carried; carried > 0 && own >= 1 {
-		return span, time.Duration(float64(span.Length) * float64(sent) / own)
+		return span, min(time.Duration(float64(span.Length)*float64(sent)/own), course.Span(workflows, 0).Length)
 	}
 	return span, span.Length
 }

@@ -62,10 +62,12 @@ type part struct {
 	limits    *threshold.Set
 	*evidence              // nil while the job runs
 	lines     []stats.Line // the accounting of the shards that may have its requests
+	isChanged bool         // a user has changed the job's load
 }
 
 func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *evidence) *part {
-	p := &part{figuresOf(c, e.Course, known.measured, known.warmUp, known.figures), c, limits, known, e.linesOf(c)}
+	f := figuresOf(c, e.Course, known.measured, known.warmUp, known.figures)
+	p := &part{f, c, limits, known, e.linesOf(c), len(e.Status.Changes) > 0}
 	if c.Selector != "" {
 		p.unplaced, _ = p.unplaced.Add(unassigned(e.Result)) // cannot overflow: the result has both
 	}
@@ -130,6 +132,9 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 		isWithin = false
 	}
 	g.Untimed = !isWithin
+	if n > 0 && p.isChanged && p.warmUp > 0 { // A worker that follows a change late sends later load in the warm-up.
+		g.Planned = math.Inf(1)
+	}
 	if p.condition.Figure == threshold.SentRate && slices.ContainsFunc(p.result.Lost, p.mayLackOnlyWarmUp) {
 		return g, false // The measured share takes all lost load from the time after the warm-up.
 	}

@@ -208,12 +208,12 @@ func (c *Condition) timeRange(times *stats.Sketch, g Gap) Range {
 	return Range{min(low, high), high}
 }
 
-// withTimeouts returns a quantile as the upper edge of its bin if the limit lies in between. Timeouts end just after a
-// round time that is often the limit, too, and the middle of their bin may lie below that.
+// withTimeouts returns a value that just crosses the limit, if that lies between a quantile and the upper edge of its
+// bin. Timeouts end just after a round time that is often the limit, too, and the middle of their bin may lie below it.
 func (c *Condition) withTimeouts(quantile float64, times *stats.Sketch) float64 {
 	edge := min(quantile/(1-stats.RelativeError), float64(times.Max()))
 	if c.allows(quantile) && !c.allows(edge) {
-		return edge
+		return min(edge, c.Limit+1)
 	}
 	return quantile
 }
