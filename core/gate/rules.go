@@ -81,6 +81,13 @@ func (r *leaseRules) calling() func(holder ledger.Candidate, err error) {
 }
 
 func (r *rules) check() {
+	// Only the gate can check this. A manager may also hear from a gate that was suspended, and no longer leads.
+	for _, x := range r.t.members.managers {
+		if w := r.t.writer; w != nil && x.incarnation != 0 && x.incarnation>>incarnationBits != w.Token {
+			r.Fail("the incarnations of a manager do not decrease while the gates keep its results",
+				"%v has incarnation %d, which is not one of the term with token %d", x, x.incarnation, w.Token)
+		}
+	}
 	t, active, bytes := r.t, 0, 0
 	for _, d := range t.order {
 		active, bytes = active+min(d.specBytes, 1), bytes+d.specBytes

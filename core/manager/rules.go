@@ -246,13 +246,7 @@ func (r *rules) returned(c duty.Call) {
 		r.alive = append(r.alive, c.To)
 	}
 	if _, is := c.Request.(*protocol.ManagerHello); is && c.Err == nil && !c.Reply.(*protocol.GateHello).Standby {
-		hello := c.Reply.(*protocol.GateHello)
-		if hello.GateBoot == r.hello.GateBoot && hello.Incarnation < r.hello.Incarnation {
-			r.Fail("the incarnations of a manager do not decrease while the gates keep its results",
-				"gate boot %d gives incarnation %d, expected at least %d", hello.GateBoot, hello.Incarnation,
-				r.hello.Incarnation)
-		}
-		r.hello = *hello
+		r.hello = *c.Reply.(*protocol.GateHello)
 	}
 }
 
