@@ -23,7 +23,7 @@ type history struct {
 
 	outages    []interval         // in the order of their starts
 	jumps      []string           // the nodes whose wall clocks have jumped
-	waits      []invariant.Period // from the acceptance of each job until its start
+	waits      []invariant.Period // from the acceptance of each job until a worker has started it
 	dispatches []invariant.Period
 	starts     []invariant.Period // from the opening of each first attempt until its worker has accepted it
 	changes    []invariant.Period // from the request of a change until it takes effect

@@ -98,11 +98,11 @@ func (u *userRun) observe(o sim.Observation) {
 		u.waitOf[f.Job] = len(u.history.waits)
 		u.history.waits = append(u.history.waits, invariant.Period{From: o.At, Until: o.At + time.Hour})
 	case fact.Opened:
-		wait := &u.history.waits[u.waitOf[f.Stream.Job]]
-		wait.Until = min(wait.Until, o.At+time.Second) // The ledger has the start a little later.
 		u.openedAt[f.Stream] = o.At
 		u.reachAnchor(atOpening, f.Stream.Job)
 	case fact.LoadAccepted:
+		wait := &u.history.waits[u.waitOf[f.Stream.Job]]
+		wait.Until = min(wait.Until, o.At) // From now on, a worker has the job's time.
 		if f.Stream.Attempt == 1 {
 			start := invariant.Period{From: u.openedAt[f.Stream], Until: o.At}
 			u.history.starts = append(u.history.starts, start)

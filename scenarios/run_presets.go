@@ -99,6 +99,8 @@ func generatedJobFiles() *Scenario {
 		users := []generate.Model{generate.Users, generate.Spike}
 		late := outage("a late worker", workerPause, nil, 0)
 		late.anchor, late.odds = atOpening, map[feature]int{sequel: 1, oneWorkerEach: 0, largeData: 0, otherJob: 0}
+		lateUsers := late // They are later than their last iterations may last.
+		lateUsers.name, lateUsers.models, lateUsers.lengths = "late users", users, []float64{11}
 		stuck := outage("a stuck workflow", workerPause, []generate.Model{generate.ConstantRate})
 		stuck.odds = map[feature]int{twin: 1, oneWorkerEach: 1, twoDatacenters: 0, sequel: 0, largeData: 0, otherJob: 0}
 		stuck.near, stuck.durations, stuck.twinWaits = []limit{shortStuck()}, []float64{18}, []float64{18}
@@ -108,6 +110,7 @@ func generatedJobFiles() *Scenario {
 			calm, calm, calm, login, late, stuck, outage("a worker stands still", workerPause, nil, 3, 5),
 			outage("users stand still", workerPause, []generate.Model{generate.BusyUsers}, 1, 2),
 			outage("a lost worker", workerLosses, nil, 1, 5), outage("lost users", workerLosses, users, 1, 4),
+			lateUsers,
 		}
 	})
 }

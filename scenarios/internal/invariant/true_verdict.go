@@ -254,22 +254,27 @@ func (x *exit) checkCompared(seen *targetLog) error {
 	return nil
 }
 
-// crossedAt returns when an aborting threshold was first crossed at the target, certainly or possibly; 0: never.
-func (l *targetLog) crossedAt(t generate.Threshold, certainly bool) time.Duration {
+// crossedAt returns when an aborting threshold was first possibly crossed at the target, or since when it has certainly
+// stayed crossed; 0: never. The command checks it every second, so it may or may not see a crossing of a moment.
+func (l *targetLog) crossedAt(t generate.Threshold, certainly bool) (since time.Duration) {
 	step := 500 * time.Millisecond
 	from, all := l.first+l.file.WarmUp+generate.AbortAfter, l.measured(t)
-	if !certainly { // A report may show a crossing of a moment.
+	if !certainly {
 		from, step = from-l.file.Window-step, 5*time.Millisecond
 	}
 	for at := from; at < max(from, l.last)+l.file.RequestTimeout()+time.Second/2; at += step {
 		ended := slices.DeleteFunc(slices.Clone(all), func(r *Request) bool { return r.Received+r.Takes > at })
 		truth := l.figure(t, ended)
-		mayHold, mayCross := truth.judge(t)
-		if truth != unmeasured && !mayHold || len(ended) > 0 && mayCross && !certainly {
+		switch mayHold, mayCross := truth.judge(t); {
+		case !certainly && len(ended) > 0 && mayCross:
 			return at
+		case truth == unmeasured, mayHold:
+			since = 0
+		case since == 0:
+			since = at
 		}
 	}
-	return 0
+	return since
 }
 
 // checkDecided requires a verdict unless the script has given a reason for none.
