@@ -172,7 +172,8 @@ func (r *Recorder) warmUpOf(workflow string, warmUp time.Duration) time.Duration
 	if i >= 0 && warmUp == r.rulesOf {
 		return r.rules[i].WarmUp
 	}
-	return max(warmUp-r.since(r.started[workflow])-r.delay(workflow), 0)
+	begins := max(r.since(r.started[workflow])+r.delay(workflow), 0) // An outage may have cost the first windows.
+	return max(warmUp-begins, 0)
 }
 
 // Rate returns how many requests a second were sent in the windows so far. While a job runs, its totals are newer than
