@@ -297,7 +297,9 @@ func (l *targetLog) sentShare(t generate.Threshold, byTime, bySteps bool) bounds
 
 // loadOf returns the load that a datacenter's part of a plan has after the warm-up, and how much of it has run.
 func (l *targetLog) loadOf(w *protocol.WorkflowSpec, part load.Plan, dc string) (planned float64, ran bounds) {
-	const unnoticed = 2 * time.Second // for which a crashed worker's users may have paused
+	steps := generate.Steps(&w.Target)
+	// The users of a crashed worker may have paused for this long.
+	unnoticed := max(2*time.Second, w.Plan.Pause+w.Plan.Spread.Width+steps[len(steps)-1].Pause)
 	warmUp := l.warmUp(w)
 	switch {
 	case part.Uncounted():
