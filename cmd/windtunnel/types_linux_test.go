@@ -152,6 +152,8 @@ func TestANoteOfATypeIsNoPassUntilItIsAccepted(t *testing.T) {
 	require.Contains(t, searchTypes(t, exitcode.NotStarted, args...), "--- NOTE: ", "its file is replayed")
 	files, err := filepath.Glob("testdata/failures/*.json")
 	require.NoError(t, err)
+	code, out := testCommandLine(t, "test", "--replay", files[0])
+	require.Equal(t, exitcode.NotStarted, code, out)
 	accepted := "format: 1\naccepted:\n"
 	for _, file := range files {
 		accepted += "  " + filepath.Base(file) + ": it is setup\n"

@@ -119,6 +119,9 @@ func (t *TestCommand) Run(c *console.Console) error {
 	if err == nil && result.Unfollowed {
 		err = errUnfollowed
 	}
+	if err == nil && len(result.Findings) > 0 && result.Findings[0].Note != "" {
+		err = fmt.Errorf("the replay has no verdict: %s", result.Findings[0].Note)
+	}
 	return t.finish(c, result, err, nil)
 }
 
