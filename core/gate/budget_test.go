@@ -3,6 +3,7 @@ package gate
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -26,7 +27,7 @@ func leading(r *check.Run, env core.Env, config Config) *term {
 // withJobs runs a script with a small gate and its jobs, none of whose tasks run.
 func withJobs(t *testing.T, n int, script func(r *check.Run, env core.Env, g *term, jobs []*driver)) {
 	simtest.CheckWith(t, once, func(r *check.Run) {
-		w := r.World(sim.Config{})
+		w := r.World(sim.Config{StepLimit: time.Minute})
 		w.Workload(w.AddNode("g", func(core.Env) {}), "script", func(env core.Env) {
 			config := DefaultConfig()
 			config.Listen, config.Memory = "g:1", 64<<20

@@ -81,6 +81,7 @@ func playOn(r *check.Run, disk *memory.Disk, change func(*Config), script func(s
 }
 
 func (s *stage) play(r *check.Run, world sim.Config, disk *memory.Disk, change func(*Config), script func(s *stage)) {
+	world.IgnoreDataRaces = true // The scripts read and set the memory of the nodes.
 	w := r.World(world)
 	s.run = r
 	w.Observe(func(o sim.Observation) {

@@ -87,6 +87,7 @@ type stage struct {
 func play(r *check.Run, script func(s *stage)) { (&stage{}).play(r, script) }
 
 func (s *stage) play(r *check.Run, script func(s *stage)) {
+	s.world.IgnoreDataRaces = !s.world.DataRaces // Most scripts read and set the memory of the nodes.
 	w := r.World(s.world)
 	w.Observe(func(o sim.Observation) {
 		if f, ok := o.Event.(fact.Leaving); ok {

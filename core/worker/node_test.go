@@ -78,6 +78,7 @@ func playWith(r *check.Run, change func(*Config), script func(s *stage)) {
 }
 
 func (s *stage) play(r *check.Run, world sim.Config, change func(*Config), script func(s *stage)) {
+	world.IgnoreDataRaces = true // The scripts read and set the memory of the nodes.
 	w := r.World(world)
 	s.run, s.marking, s.times = r, true, protocol.ManagerReply{Datacenter: "dc"}
 	w.Observe(s.observe)
