@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -54,5 +55,18 @@ func TestAGateThatLeavesCancelsAJobWhoseQueueWasFull(t *testing.T) {
 			s.sleep(10 * time.Second)
 			require.Equal(r, protocol.JobCancelled, s.states[len(s.states)-1].To)
 		})
+	})
+}
+
+func TestAGateThatLeavesStopsWaitingForItsJobsWhenItsTermEnds(t *testing.T) {
+	change := func(c *Config) { c.StopWithin = time.Minute }
+	playExact(t, !withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+		s.job()
+		s.gate.Stop()
+		s.sleep(time.Second)
+		require.NotEmpty(r, s.gate.Tasks())
+		s.program.term.Load().cancel()
+		s.sleep(5 * time.Second)
+		require.Empty(r, s.gate.Tasks())
 	})
 }

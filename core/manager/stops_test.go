@@ -68,3 +68,21 @@ func TestAWorkerThatIsRefusedStillGetsTheOrders(t *testing.T) {
 		require.True(r, sent.Stops("j", nil))
 	})
 }
+
+// Leaving closes the connection, which would lose the response with a cancellation.
+func TestAManagerLeavesAStandbyOnlyAfterItsExchangeOfStops(t *testing.T) {
+	playExact(t, stage{}, func(r *check.Run, s *stage) {
+		m, hasLeft := s.program, false
+		round := core.NewLatch(m.env)
+		m.stops.round.Store(round)
+		m.env.Go("leave", func() {
+			m.leaveStandby(rpc.StandBy)
+			hasLeft = true
+		})
+		s.sleep(m.config.Heartbeat / 2)
+		require.False(r, hasLeft)
+		round.Open()
+		s.sleep(time.Millisecond)
+		require.True(r, hasLeft)
+	})
+}
