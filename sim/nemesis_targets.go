@@ -62,9 +62,18 @@ func (n *nemesis) chooseSet(e *episode, allowed []string) (set []string) {
 	return set
 }
 
+// membership returns a function that reports whether a name is among names. It is called for each link.
+func membership(names []string) func(name string) bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return func(name string) bool { return set[name] }
+}
+
 func targetSet(n *nemesis, e *episode, allowed []string) bool {
 	set := n.chooseSet(e, allowed)
-	in := func(name string) bool { return slices.Contains(set, name) }
+	in := membership(set)
 	e.target = strings.Join(set, " ") + " | others"
 	e.links = func(l Link) bool { return in(l.From) != in(l.To) }
 	return true
@@ -72,7 +81,7 @@ func targetSet(n *nemesis, e *episode, allowed []string) bool {
 
 func targetSetOneWay(n *nemesis, e *episode, allowed []string) bool {
 	set := n.chooseSet(e, allowed)
-	in := func(name string) bool { return slices.Contains(set, name) }
+	in := membership(set)
 	if e.side%2 == 0 {
 		e.target = strings.Join(set, " ") + " > others"
 		e.links = func(l Link) bool { return in(l.From) && !in(l.To) }

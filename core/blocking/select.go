@@ -71,7 +71,10 @@ type waitQueue struct{ signals []core.Signal }
 func (l *waitQueue) enlist(signal core.Signal) { l.signals = append(l.signals, signal) }
 
 func (l *waitQueue) leave(signal core.Signal) {
-	if i := slices.Index(l.signals, signal); i >= 0 {
+	const long = 64 // A shorter queue is moved up, and so keeps its array.
+	if i := slices.Index(l.signals, signal); i == 0 && len(l.signals) > long {
+		l.signals[0], l.signals = nil, l.signals[1:]
+	} else if i >= 0 {
 		l.signals = slices.Delete(l.signals, i, i+1)
 	}
 }

@@ -38,7 +38,10 @@ func (t *Table[C]) GreetDialled(id uint64, name string, dial uint64) Greeting[C]
 }
 
 // Abandon ends a handshake that failed.
-func (t *Table[C]) Abandon(g Greeting[C]) { g.Peer.handshakes-- }
+func (t *Table[C]) Abandon(g Greeting[C]) {
+	g.Peer.handshakes--
+	t.hasLosses = true
+}
 
 // Attach ends a handshake and registers its connection. It returns false, and does not register the connection,
 // if a later dial of the same side is already attached: messages from the older connection could arrive out of
@@ -49,6 +52,7 @@ func (t *Table[C]) Attach(g Greeting[C], c C) (replaced C, ok bool) {
 	p := g.Peer
 	p.handshakes--
 	if g.dial < p.lastDial[g.direction] {
+		t.hasLosses = true
 		return none, false
 	}
 	p.lastDial[g.direction] = g.dial
@@ -85,7 +89,7 @@ func (t *Table[C]) Detach(p *Peer[C], c C) {
 	case p.accepted != none:
 		t.use(p, p.accepted)
 	default:
-		p.current = none
+		p.current, t.hasLosses = none, true
 		t.removeDestination(p)
 	}
 }

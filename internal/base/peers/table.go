@@ -25,6 +25,7 @@ type Table[C Connection] struct {
 	numbered     uint64                      // peers so far
 	dials        uint64                      // dials so far
 	turns        uint64                      // turns so far, of all connections
+	hasLosses    bool                        // a handshake or connection was lost since removeUnused
 }
 
 // Peer is a remote endpoint.
@@ -81,7 +82,7 @@ func (t *Table[C]) peer(id uint64, name string) *Peer[C] {
 	if p := t.peers[id]; p != nil {
 		return p
 	}
-	if len(t.peers) >= t.limit {
+	if len(t.peers) >= t.limit && t.hasLosses {
 		t.removeUnused()
 	}
 	t.numbered++
@@ -92,6 +93,7 @@ func (t *Table[C]) peer(id uint64, name string) *Peer[C] {
 
 // removeUnused removes all peers that are neither connected nor in a handshake.
 func (t *Table[C]) removeUnused() {
+	t.hasLosses = false
 	for id, p := range t.peers { //simvet:allow order: all of a kind are dropped
 		if !p.connected() && p.handshakes == 0 {
 			delete(t.peers, id)
