@@ -27,9 +27,9 @@ const (
 	Unknown = explore.Undecided       // the check ran out of time
 )
 
-// Linearizable reports whether model can explain the history. A register, store or queue of package model whose
-// written values differ is judged in O(n log n) steps. Otherwise it first tries the order in which operations were
-// observed to take effect, in time proportional to the length of the history. Only if that fails does it call
+// Linearizable reports whether model can explain the history. It first tries the order in which operations were
+// observed to take effect, in time proportional to the length of the history. If that fails, a register, store or queue
+// of package model whose written values differ is judged in O(n log n) steps. For any other history it calls
 // porcupine, which searches for an order. timeout limits the search, in real time; zero means no limit. With a
 // negative timeout [linear.Decide] searches instead, which has a budget of steps and copes with many operations
 // without a response. A history of thousands of operations gets that search first, and porcupine only if it remains
@@ -49,22 +49,21 @@ func (h *History) judge(model porcupine.Model, timeout time.Duration) (Judgement
 	if contradicted != nil {
 		return Illegal, nil
 	}
-	if judgement := linear.DecideBySorting(model, operations); judgement != Unknown {
-		return judgement, nil
-	}
 	var guard modelGuard
-	model = guard.wrap(model)
-	var judgement Judgement
+	guarded, judgement := guard.wrap(model), Ok
+	if !witnessed(guarded, operations) && guard.failure == nil {
+		judgement = linear.DecideBySorting(model, operations)
+	}
 	var panicked *explore.Failure
 	// Only porcupine needs the guard's lock. In the test of a cluster, a lock would be a scheduling point.
 	switch {
-	case witnessed(model, operations) || guard.failure != nil:
-		judgement, panicked = Ok, guard.failure
+	case judgement != Unknown:
+		panicked = guard.failure
 	case timeout < 0 || natives.Probed != nil: // The fake clock of a probe stands still while porcupine computes.
-		judgement = linear.Decide(model, operations)
+		judgement = linear.Decide(guarded, operations)
 		panicked = guard.failure
 	default:
-		judgement = searchWithin(model, operations, timeout)
+		judgement = searchWithin(guarded, operations, timeout)
 		panicked = guard.caught()
 	}
 	if panicked != nil && judgement != Illegal {
