@@ -118,6 +118,14 @@ workflows:
       - {name: page, http: {url: /, bearer: "${token}"}, checks: {status: 200, body: hello}}
 `
 
+// http2Job has users who share one connection, as the streams of h2load do.
+const http2Job = `
+name: http2
+target: %s
+workflows:
+  - {name: user, users: %d, duration: %v, http: {url: /, version: 2, connections: 1}}
+`
+
 // costs has the CPU time per request of each generator, with one value for each turn.
 type costs struct {
 	rated, vegeta result // at a rate
@@ -130,7 +138,8 @@ type costs struct {
 func (g generators) compare(rounds int, slice time.Duration) (c costs, err error) {
 	users, seconds := strconv.Itoa(connections), strconv.Itoa(max(1, int(slice.Seconds())))
 	for range rounds {
-		steps := g.run("-")
+		steps, http2 := g.run("-"), g.run("-")
+		http2.Stdin = strings.NewReader(fmt.Sprintf(http2Job, g.target.http2, connections, slice))
 		steps.Stdin = strings.NewReader(fmt.Sprintf(stepsJob, g.target.url, connections, slice))
 		for _, turn := range []struct {
 			into    *result
@@ -146,8 +155,7 @@ func (g generators) compare(rounds int, slice time.Duration) (c costs, err error
 			{&c.wrk, exec.Command(g.wrk, "-t", "1", "-c", users, "-d", seconds, g.target.url), `([0-9]+) requests in`},
 			{&c.fastest, g.run(g.target.url, "--users", users, "--for", slice.String()), sentByWindtunnel},
 			{&c.steps, steps, `ok +([0-9]+) \(100%\)`},
-			{&c.http2, g.run(g.target.http2, "--http", "2", "--users", users, "--for", slice.String()),
-				sentByWindtunnel},
+			{&c.http2, http2, sentByWindtunnel},
 			{&c.h2load, exec.Command(g.h2load, "-c", "1", "-m", users, "-D", seconds, g.target.http2),
 				`([0-9]+) succeeded`},
 		} {

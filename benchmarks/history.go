@@ -5,7 +5,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"time"
 
 	"github.com/anishathalye/porcupine"
 
@@ -28,11 +27,11 @@ const (
 func measureHistory(s settings) ([]figure, error) {
 	within := historyTurns * s.slice
 	h := playHistory(historyLong, true)
-	began := time.Now()
+	began := processorTime()
 	if judged := check.Linearizable(model.KeyValue[int](), h, within); judged != check.Ok {
 		return nil, fmt.Errorf("a history of %d operations is %v", historyLong, judged)
 	}
-	took := time.Since(began)
+	took := processorTime() - began
 	decided, undecided := 0, 0
 	for n := 100; n <= historyLong && undecided == 0; n *= 10 {
 		alone := unaided(playHistory(n, false))
@@ -44,7 +43,7 @@ func measureHistory(s settings) ([]figure, error) {
 	}
 	figures := []figure{{
 		what:  fmt.Sprintf("%s operations, %v without a response, effects seen", number(historyLong), unanswered(h)),
-		value: number(took.Seconds()) + " s",
+		value: number(took.Seconds()) + " CPU s",
 	}, {
 		what:  fmt.Sprintf("without them: the longest that porcupine decides in %v", within),
 		value: number(float64(decided)) + " operations",

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"math"
 	"syscall"
 	"time"
 
@@ -27,8 +26,8 @@ type grown struct {
 	steps   uint64
 }
 
-// measureGrowth compares how the cost of a virtual second grows with n log n, where n is the number of workers.
-func measureGrowth(s settings) ([]figure, error) {
+// measureSizes measures the CPU time of a virtual second in clusters of three sizes.
+func measureSizes(s settings) ([]figure, error) {
 	sizes := []*grown{{workers: 9}, {workers: 90}, {workers: 900}}
 	var contestants []contestant
 	for _, g := range sizes {
@@ -46,21 +45,8 @@ func measureGrowth(s settings) ([]figure, error) {
 			value: number(results[i].median()/growthFor.Seconds()/1e6) + " ms",
 		})
 	}
-	for _, step := range [][2]int{{0, 1}, {1, 2}, {0, 2}} {
-		from, to := float64(sizes[step[0]].workers), float64(sizes[step[1]].workers)
-		got, allowed := results[step[1]].over(results[step[0]]), to*math.Log(to)/(from*math.Log(from))
-		figures = append(figures, figure{
-			what: fmt.Sprintf("growth from %v to %v workers, as n to the %s; n log n is to the %s", from, to,
-				number(exponent(got, from, to)), number(exponent(allowed, from, to))),
-			value: number(got) + "×",
-		})
-	}
 	return figures, nil
 }
-
-// exponent returns x such that the cost is proportional to n^x, if the cost is multiplied by grows between the sizes
-// from and to.
-func exponent(grows, from, to float64) float64 { return math.Log(grows) / math.Log(to/from) }
 
 // play runs n Worlds and returns how long their measured seconds took, without the time in which the cluster
 // boots.

@@ -1,0 +1,74 @@
+package growth
+
+import (
+	"flag"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/benchmarks/machine"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// A busy machine slows some rounds.
+var rounds = flag.Int("rounds", 3, "how often a row is measured before its growth counts as too high")
+
+// row is one feature, and one dimension in which its input grows.
+type row struct {
+	name    string // the command or package, a slash, and the dimension
+	size    int    // the usual one; at least 2
+	measure func(*sample)
+}
+
+// quadratic has the rows that may grow ten times more.
+var quadratic = []string{
+	"races/pairs", // The job itself does: each pair of steps is a group.
+	"test/timers", // The scheduler looks at each delayed goroutine when it picks the next one.
+}
+
+func TestGrowth(t *testing.T) {
+	need.Full(t)
+	shared := &programs{folder: t.TempDir(), built: map[string]string{}}
+	table := &strings.Builder{}
+	for _, r := range slices.Concat(libraryRows(), loadRows(), convertRows(), gateRows(), searchRows(), racesRows()) {
+		t.Run(r.name, func(t *testing.T) {
+			limit := float64(maxGrowth)
+			if slices.Contains(quadratic, r.name) {
+				limit *= factor
+			}
+			c := r.costs(t, shared, limit)
+			t.Log(strings.TrimSpace(c.tableRow(r.name)))
+			table.WriteString(c.tableRow(r.name))
+			if excess := c.excess(limit); len(excess) > 0 {
+				t.Errorf("from %d to %d, %s; at most %.0f are allowed", r.size, factor*r.size,
+					strings.Join(excess, ", and "), limit)
+			}
+		})
+	}
+	fmt.Fprintf(t.Output(), "%s\n\n%s%s", machine.Describe(), tableHead, table)
+}
+
+// costs measures a row, and again while it exceeds the limit. It returns the lowest cost at each size.
+func (r row) costs(t *testing.T, shared *programs, limit float64) costs {
+	folder := t.TempDir()
+	at := func(n int) cost {
+		s := newSample(t, shared, filepath.Join(folder, fmt.Sprint(n)), n)
+		defer s.close()
+		r.measure(s)
+		require.Positive(t, s.cost.cpu, "the row has measured nothing")
+		return s.cost
+	}
+	c := costs{size: r.size, start: at(1), usual: at(r.size), large: at(factor * r.size)}
+	if c.isStartCold() {
+		c.start = c.start.atMost(at(1))
+	}
+	for round := 1; round < *rounds && len(c.excess(limit)) > 0; round++ {
+		c.start, c.usual = c.start.atMost(at(1)), c.usual.atMost(at(r.size))
+		c.large = c.large.atMost(at(factor * r.size))
+	}
+	return c
+}
