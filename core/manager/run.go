@@ -68,6 +68,12 @@ func (m *Manager) callRun(
 ) (how protocol.Running, d core.Instant, err error) {
 	wanted := func() bool { return !a.over.Load() && !a.share.job.forgotten() }
 	err = m.repeatWhile(wanted, func(ctx context.Context) (err error) {
+		ctx = rpc.WithProgress(ctx, func(int, int) error { // A large transfer ends when it is no longer needed.
+			if !wanted() {
+				return errUnwanted
+			}
+			return nil
+		})
 		// The request is made after the transfer, because its stamp and its times must be fresh.
 		ctx, cancel, err := m.node.Preload(ctx, to, core.Normal, &a.share.workflow.Target)
 		defer cancel()
