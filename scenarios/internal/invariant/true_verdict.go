@@ -151,8 +151,11 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, requests []*Requ
 	switch r := line.Range; {
 	case r != nil && truth != unmeasured && (r.Low > truth.high*(1+1e-9) || r.Top() < truth.low*(1-1e-9)):
 		return fmt.Errorf("%q has the range %.4g to %.4g, and the target has had %v", t, r.Low, r.Top(), truth)
-	case x.isAbortedBy(line): // Its verdict is that of the time of the abort. For none, see checkDecided.
-		if !line.Undecided && (!x.MayLose || !x.file.Settings.AcceptLost) && seen.crossedAt(t, false) == 0 {
+	case x.isAbortedBy(line): // Its verdict is that of the time of the abort.
+		// The results of only some workers may have a worse share or quantile than all, but no more errors.
+		isByPart := line.Undecided && t.Figure.Kind != threshold.Errors
+		isByLoss := x.MayLose && (line.Undecided || x.file.Settings.AcceptLost)
+		if !isByPart && !isByLoss && seen.crossedAt(t, false) == 0 {
 			return fmt.Errorf("%q has aborted it with %s, and was never crossed at the target", t, line.Seen)
 		}
 	case r == nil && !line.Undecided && !line.Unmeasured:

@@ -46,6 +46,9 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 		return nil
 	}
 	ran := end.Elapsed - end.Waited
+	if j.faults.gateSetBack && len(j.attempts) > 0 { // The elapsed time may lack the time without a gate.
+		ran = max(ran, j.end().at-j.attempts[0].began)
+	}
 	for _, r := range j.results() {
 		for i, w := range r.value.Workflows {
 			spec := &j.spec.Workflows[i]
