@@ -217,7 +217,7 @@ func TestOnlyAnIntactBinaryWithItsKeyIsRestored(t *testing.T) {
 	require.NoError(t, store(entry, key, built))
 	require.False(t, restore(entry, digest("other"), restored))
 	require.True(t, restore(entry, key, restored))
-	require.NoError(t, os.Remove(restored))
+	require.True(t, restore(entry, key, restored), "over an earlier build")
 
 	files, err := filepath.Glob(filepath.Join(entry, "*"))
 	require.NoError(t, err)

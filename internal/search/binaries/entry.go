@@ -24,6 +24,7 @@ func restore(entry, key, binary string) bool {
 		return false
 	}
 	usercache.Touch(entry)
+	_ = os.Remove(binary) // A search may build a package twice.
 	if err := place(filepath.Join(entry, files[0].Name()), binary); err == nil {
 		if name, err := nameOf(key, binary); err == nil && name == files[0].Name() {
 			return true
