@@ -50,14 +50,6 @@
 // A registration may arrive after its sender has crashed. So a worker or a manager replaces another process of its name
 // only after it has responded to a call of node.ping. No node has that method, and a refusal counts.
 //
-// # Terms
-//
-//	share, shard   a datacenter's part of a workflow; one worker's part of that
-//	attempt        one run of a shard by one worker
-//	stream, entry  an attempt's statistics; their numbered part for one window
-//	mark           the gate's acknowledgement of a stream's entries
-//	statement      the final count that a datacenter or a worker reports for a workflow
-//	push, gap      a numbered message to a client; pushes that were dropped before it had them
-//	level          the backpressure: NONE, THROTTLE, BATCH or REJECT
-//	boot id        distinguishes two processes of one name
+// docs/reference/glossary.md defines the terms. A gap is a range of pushes that were dropped before a client had them,
+// and a boot ID distinguishes two processes of one name.
 package protocol
