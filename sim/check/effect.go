@@ -48,8 +48,10 @@ func (h *History) Resolve() {
 // without a response ends with its effect, or after everything else, and has the output NoAnswer. contradicted
 // is an operation that took effect although its client got the response that it did not happen.
 func (h *History) checked() (operations []porcupine.Operation, contradicted *trace.Operation) {
-	operations = make([]porcupine.Operation, 0, h.Len())
-	for _, op := range h.Operations() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	operations = make([]porcupine.Operation, 0, len(h.calls))
+	for _, op := range h.calls {
 		effect := op.Effect != (trace.Stamp{})
 		converted := porcupine.Operation{ClientId: op.Client, Input: op.Input, Call: op.Called.Position}
 		if effect {
@@ -59,7 +61,7 @@ func (h *History) checked() (operations []porcupine.Operation, contradicted *tra
 		case op.Ending == trace.Returned:
 			converted.Output, converted.Return = op.Output, op.Ended.Position
 		case op.Ending != trace.Open && effect:
-			contradicted = &op
+			contradicted = new(op.Operation)
 			continue
 		case op.Ending != trace.Open:
 			continue

@@ -46,11 +46,11 @@ func (j *jobTotals) revision(n uint64) (fact.Ended, bool) {
 // checkShardBounds is like checkBounds, for one shard of a client's result.
 func (c *conservation) checkShardBounds(job string, l stats.Line) error {
 	var executed, released uint64
-	for _, truth := range c.audit.Truth.ofJob(job) {
-		s := truth.Stream
-		if s.Datacenter == l.Datacenter && s.Workflow == l.Workflow && s.Shard == l.Shard {
-			executed, released = executed+truth.Counts.Sent(), released+truth.Released
-		}
+	for _, truth := range c.audit.Truth.where(func(e *Executed) bool {
+		s := &e.Stream
+		return s.Job == job && s.Datacenter == l.Datacenter && s.Workflow == l.Workflow && s.Shard == l.Shard
+	}) {
+		executed, released = executed+truth.Counts.Sent(), released+truth.Released
 	}
 	applied, refused := l.Applied.Sent(), l.Refused.Sent()
 	bounded := !l.Uncounted && !c.audit.Model.MayLoseTime(job)

@@ -18,9 +18,9 @@ type dispatcher struct {
 	members  []member
 	ofView   [viewCount]memberSet
 	views    views
-	filters  bool // the cluster has a ledger; otherwise all members see allFacts
-	ignoring map[reflect.Type]*memberSet
-	broken   string // the name of the member that has returned an error
+	filters  bool                                // the cluster has a ledger; otherwise all members see allFacts
+	ignoring orderedMap[reflect.Type, memberSet] // the members that are known to ignore a type of facts
+	broken   string                              // the name of the member that has returned an error
 
 	shownIgnoring [viewCount][]*memberSet // for each fact in views.shown
 }
@@ -38,7 +38,7 @@ type memberSet uint64
 const maxMembers = 64
 
 func newDispatcher(a *Audit) *dispatcher {
-	return &dispatcher{views: newViews(a), filters: a.Shape.Durable(), ignoring: map[reflect.Type]*memberSet{}}
+	return &dispatcher{views: newViews(a), filters: a.Shape.Durable()}
 }
 
 // add adds an invariant. It observes each fact after those that were added before.
@@ -85,22 +85,12 @@ func (d *dispatcher) show(o check.Observation) (concerned memberSet) {
 	for sees := range viewCount {
 		d.shownIgnoring[sees] = d.shownIgnoring[sees][:0]
 		for i := range d.views.shown[sees] {
-			ignoring := d.ignoringType(reflect.TypeOf(d.views.shown[sees][i].Event))
+			ignoring := d.ignoring.get(reflect.TypeOf(d.views.shown[sees][i].Event))
 			d.shownIgnoring[sees] = append(d.shownIgnoring[sees], ignoring)
 			concerned |= d.ofView[sees] &^ *ignoring
 		}
 	}
 	return concerned
-}
-
-// ignoringType returns the members that are known to ignore a type of facts.
-func (d *dispatcher) ignoringType(t reflect.Type) *memberSet {
-	ignoring := d.ignoring[t]
-	if ignoring == nil {
-		ignoring = new(memberSet)
-		d.ignoring[t] = ignoring
-	}
-	return ignoring
 }
 
 // Scan implements check.Scanner.

@@ -1,7 +1,6 @@
 package invariant
 
 import (
-	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/fact"
@@ -60,23 +59,27 @@ func (t *Truth) Stream(s stats.Stream) Executed {
 }
 
 // Streams returns what all attempts have done so far, in the order in which they began.
-func (t *Truth) Streams() (out []Executed) {
+func (t *Truth) Streams() []Executed { return t.where(func(*Executed) bool { return true }) }
+
+// ofJob is Streams for one job.
+func (t *Truth) ofJob(job string) []Executed {
+	return t.where(func(e *Executed) bool { return e.Stream.Job == job })
+}
+
+func (t *Truth) where(wanted func(*Executed) bool) (out []Executed) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, e := range t.streams.order {
-		out = append(out, *e)
+		if wanted(e) {
+			out = append(out, *e)
+		}
 	}
 	return out
 }
 
-// ofJob is Streams for one job.
-func (t *Truth) ofJob(job string) []Executed {
-	return slices.DeleteFunc(t.Streams(), func(e Executed) bool { return e.Stream.Job != job })
-}
-
 // Ran reports whether a worker ran any load.
 func (a *Audit) Ran(worker string) bool {
-	return slices.ContainsFunc(a.Truth.Streams(), func(e Executed) bool { return e.Worker == worker && e.Released > 0 })
+	return a.Truth.where(func(e *Executed) bool { return e.Worker == worker && e.Released > 0 }) != nil
 }
 
 // Observe records which jobs have ended. It never reports a violation.
