@@ -24,14 +24,14 @@ func Sometimes(condition bool, name string) {
 	}
 }
 
-// Reachable asserts that some run comes here.
+// Reachable asserts that some run reaches the call.
 func Reachable(name string) {
 	if reports != "" {
 		report("Reachable", true, name)
 	}
 }
 
-// Unreachable asserts that no run comes here.
+// Unreachable asserts that no run reaches the call.
 func Unreachable(name string) {
 	if reports != "" {
 		report("Unreachable", false, name)
@@ -77,8 +77,9 @@ func hashOf(kind string, condition bool, name string) uint64 {
 	return hash
 }
 
-// reported has the hashes of what was reported. It has no lock, because a search runs one goroutine at a time. A lock
-// would be a point of the schedule, and would hide data races between the goroutines that assert.
+// reported is a hash set of the assertion outcomes that were already reported. It has no lock, because a search runs
+// one goroutine at a time. A lock would be a scheduling point, and would hide data races between the goroutines that
+// assert.
 var reported [1 << 13]uint64
 
 // maxProbes is the number of slots of reported that are tried for a hash. An assertion whose hash finds no free slot is

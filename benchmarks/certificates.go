@@ -25,7 +25,7 @@ func newCluster() (*cluster, error) {
 	return &cluster{authority}, err
 }
 
-// settings returns how a node of a role connects.
+// settings returns the TLS settings for a node with the given role.
 func (c *cluster) settings(role string) (*transport.TLS, error) {
 	if c == nil {
 		return nil, nil
@@ -38,8 +38,8 @@ func (c *cluster) settings(role string) (*transport.TLS, error) {
 	return member.TLS(), nil
 }
 
-// byProcessor returns a function that measures the CPU time of run instead of its duration.
-func byProcessor(run func(int) (time.Duration, error)) func(int) (time.Duration, error) {
+// byCPUTime returns a function that measures the CPU time of run instead of its duration.
+func byCPUTime(run func(int) (time.Duration, error)) func(int) (time.Duration, error) {
 	return func(n int) (time.Duration, error) {
 		began := processorTime()
 		_, err := run(n)
@@ -47,7 +47,7 @@ func byProcessor(run func(int) (time.Duration, error)) func(int) (time.Duration,
 	}
 }
 
-// measureCertificates compares the CPU time of both sides of encrypted connections with that of plain ones.
+// measureCertificates compares the CPU time that encrypted and plain connections take, at both ends together.
 func measureCertificates(s settings) ([]figure, error) {
 	secured, err := newCluster()
 	if err != nil {
@@ -75,8 +75,8 @@ func measureCertificates(s settings) ([]figure, error) {
 		{"a one-way message", func(i int) func(int) (time.Duration, error) { return pairs[i].oneWay }},
 		{"an entry of statistics at a gate", func(i int) func(int) (time.Duration, error) { return floods[i].pour }},
 	} {
-		results, err := takeTurns(s, contestant{name: "plain", run: byProcessor(measured.run(0))},
-			contestant{name: "with certificates", run: byProcessor(measured.run(1))})
+		results, err := takeTurns(s, contestant{name: "plain", run: byCPUTime(measured.run(0))},
+			contestant{name: "with certificates", run: byCPUTime(measured.run(1))})
 		if err != nil {
 			return nil, err
 		}

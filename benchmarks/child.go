@@ -12,7 +12,8 @@ import (
 // engineRun as JSON.
 const childVariable = "WINDTUNNEL_BENCHMARKS_CHILD"
 
-// runAsChild does what the parent has asked for, and ends the process. It returns in the parent.
+// runAsChild, in a child process, does what the parent has asked for and ends the process. In the parent process it
+// returns at once.
 func runAsChild() {
 	task := os.Getenv(childVariable)
 	if task == "" {

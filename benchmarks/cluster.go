@@ -22,9 +22,9 @@ const (
 	clusterRate = 90 // requests a second over all nine workers
 )
 
-// steady is one job over three datacenters.
+// steady is a job that sends at a constant rate from three datacenters.
 type steady struct {
-	workers  int // of each datacenter, with two cores each; the job uses all cores
+	workers  int // workers in each datacenter, with two cores each; the job uses all cores
 	rate     uint64
 	duration time.Duration
 }
@@ -82,8 +82,8 @@ func measureCluster(s settings) ([]figure, error) {
 	quiet := &clusterRun{job: steady{workers: 3, rate: clusterRate, duration: clusterFor}}
 	busy := &clusterRun{job: steady{workers: 3, rate: 10 * clusterRate, duration: clusterFor}}
 	results, err := takeTurns(s,
-		contestant{name: "steady job", run: byProcessor(quiet.play)},
-		contestant{name: "busy job", run: byProcessor(busy.play)})
+		contestant{name: "steady job", run: byCPUTime(quiet.play)},
+		contestant{name: "busy job", run: byCPUTime(busy.play)})
 	if err != nil {
 		return nil, err
 	}

@@ -8,10 +8,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// The cost of a virtual second as a cluster grows: the same request rate for each worker, all invariants on. The
-// gate has no stalls. With the default ones, which delay every hundredth wait by 10 ms or more, a job's task
-// could not keep up with the 3,600 reports a second of 900 workers, and the benchmark would measure resent
-// reports.
+// This benchmark measures the cost of a virtual second as a cluster grows, with the same request rate for each worker
+// and all invariants on. The gate has no stalls. With the default stalls, which delay every hundredth wait by 10 ms or
+// more, a job's task could not keep up with the 3,600 reports a second of 900 workers, and the benchmark would measure
+// resent reports.
 const (
 	growthRate  = clusterRate / 9 // requests a second of one worker
 	growthFrom  = 3 * time.Second // by then all workers have registered and are running
@@ -19,7 +19,7 @@ const (
 	growthLasts = growthFrom + growthFor + 2*time.Second
 )
 
-// grown is a cluster with a given number of workers, and the steps of its measured seconds.
+// grown is a cluster with a given number of workers. It counts the simulator's steps in the measured virtual seconds.
 type grown struct {
 	workers int // in all
 	seed    uint64
@@ -71,8 +71,8 @@ func (g *grown) play(n int) (took time.Duration, err error) {
 	return took, nil
 }
 
-// processorTime returns the CPU time of this process. It includes the garbage collector's, which is part of the
-// cost, but not that of other processes.
+// processorTime returns the CPU time of this process. It includes the time of the garbage collector, which is part of
+// the cost, and excludes other processes.
 func processorTime() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {

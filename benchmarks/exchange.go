@@ -32,7 +32,7 @@ func newExchange(stream grpc.ClientStream, wrap func([]byte) any,
 	return x
 }
 
-// receive passes each answer to its caller, whose number is in the first eight bytes.
+// receive passes each response to its caller, whose number is in the first eight bytes.
 func (x *exchange) receive(next func(grpc.ClientStream) ([]byte, error)) {
 	for {
 		body, err := next(x.stream)

@@ -12,7 +12,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestNumbersHaveThreeDigitsThatCount(t *testing.T) {
+func TestNumbersHaveThreeSignificantDigits(t *testing.T) {
 	for x, want := range map[float64]string{
 		2: "2", 3.14159: "3.14", 0.5: "0.5", 31.4159: "31.4", 314.159: "314", 3141592.6: "3,141,593",
 	} {
@@ -22,7 +22,7 @@ func TestNumbersHaveThreeDigitsThatCount(t *testing.T) {
 	}
 }
 
-func TestRatiosAreOfTurnsSideBySide(t *testing.T) {
+func TestRatiosCompareMeasurementsOfTheSameRound(t *testing.T) {
 	ours, rival := result{10, 1000, 12}, result{5, 500, 6} // the machine was slow in the second turn
 	if got := ours.over(rival); got != 2 {
 		t.Errorf("ratio %v, must be 2", got)
@@ -32,7 +32,8 @@ func TestRatiosAreOfTurnsSideBySide(t *testing.T) {
 	}
 }
 
-// Every section runs, even with very short turns. This test does not judge the figures.
+// Every section of the benchmark runs and prints its table, even with very short measurements. This test does not judge
+// the figures.
 func TestEverySectionHasItsTable(t *testing.T) {
 	var out strings.Builder
 	if err := run(&out, settings{rounds: 1, slice: time.Millisecond, test: t}, ""); err != nil {

@@ -22,9 +22,9 @@ const (
 	relaysOut    = 8  // maximum number of unacknowledged relays; a gate without a ledger acknowledges at once
 )
 
-// measureGate floods a real gate over loopback TCP with relays from a fake manager, while a client receives the
-// pushes. An entry counts once its durable mark is back. Gate, sender and client share this machine's cores, so a
-// gate with a machine of its own handles more.
+// measureGate floods a real gate over loopback TCP with relays from a fake manager, while a client receives the pushes.
+// An entry counts once the gate has acknowledged it as durable, with a mark. Gate, sender and client share this
+// machine's cores, so a gate with a machine of its own handles more.
 func measureGate(s settings) ([]figure, error) {
 	var figures []figure
 	for _, sketched := range []int{0, bins} {
@@ -52,7 +52,7 @@ type flood struct {
 	gate    core.Address
 	manager *fakeManager
 	client  *client.Client
-	most    int // relays sent whose marks have not arrived
+	most    int // maximum number of unacknowledged relays
 	stops   []func()
 }
 
@@ -129,7 +129,8 @@ func (f *flood) close() {
 	}
 }
 
-// submitFlooded submits a job of one datacenter, whose load is never sent, and follows it.
+// submitFlooded submits and follows the job that the fake manager reports on. The job has one datacenter, and its load
+// is never sent.
 func submitFlooded(env core.Env, to core.Address) (*client.Client, error) {
 	config := client.DefaultConfig()
 	config.Gate = to

@@ -22,7 +22,7 @@ const (
 	engineRate  = 100_000
 	memoryUsers = 2000
 	stalledRate = 8000
-	maxTurns    = 3 // turns are long, so a few are enough
+	maxTurns    = 3 // a turn is one measurement of a generator; turns are long, so a few are enough
 )
 
 // usage is what a command has used.
@@ -47,7 +47,7 @@ func measureCommand(c *exec.Cmd) (u usage, err error) {
 	state := c.ProcessState
 	u = usage{processor: state.UserTime() + state.SystemTime(), output: out.String()}
 	if used, ok := state.SysUsage().(*syscall.Rusage); ok {
-		u.memory = float64(used.Maxrss) / 1024 // Linux has it in kB
+		u.memory = float64(used.Maxrss) / 1024 // Linux reports it in kB
 	}
 	return u, nil
 }
@@ -105,7 +105,7 @@ func (g generators) run(arguments ...string) *exec.Cmd {
 	return exec.Command(g.windtunnel, append([]string{"run"}, arguments...)...)
 }
 
-// stepsJob has users who take a value from an answer, send it back, and check both answers.
+// stepsJob has users who take a value from a response, send it back, and check both responses.
 const stepsJob = `
 name: steps
 target: %s
@@ -134,7 +134,7 @@ type costs struct {
 	steps         result
 }
 
-// compare lets the generators take turns.
+// compare measures the generators in alternating turns.
 func (g generators) compare(rounds int, slice time.Duration) (c costs, err error) {
 	users, seconds := strconv.Itoa(connections), strconv.Itoa(max(1, int(slice.Seconds())))
 	for range rounds {

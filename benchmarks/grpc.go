@@ -70,13 +70,13 @@ func (p *grpcPair) client() *grpcClient {
 	return p.direct
 }
 
-// streamCalls shares one bidirectional stream among all callers: each message carries its caller's number, and
-// one goroutine receives the answers and passes them on.
+// streamCalls shares one bidirectional stream among all callers: each message carries its caller's number, and one
+// goroutine receives the responses and passes them on.
 func (p *grpcPair) streamCalls(n int) (time.Duration, error) {
 	return together(n, p.client().messages.call)
 }
 
-// rawCalls does the same with plain bytes.
+// rawCalls is like streamCalls, but sends plain bytes.
 func (p *grpcPair) rawCalls(n int) (time.Duration, error) {
 	return together(n, p.client().bytes.call)
 }

@@ -30,7 +30,7 @@ func (h *libraryHeap) Pop() any {
 	return last
 }
 
-// handHeap is the same heap without interfaces, which is faster.
+// handHeap is a hand-written version of libraryHeap. It uses no interfaces, which is faster.
 type handHeap []entry
 
 func (h *handHeap) push(e entry) {

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Histories of twenty clients on ten keys. A fifth of the operations have no answer: they took effect, take
+// The histories have twenty clients on ten keys. A fifth of the operations get no response: they took effect, take
 // effect later, or never do.
 const (
 	historyClients = 20

@@ -25,15 +25,15 @@ const (
 	submitters      = 64
 )
 
-// keptBy is a flooded gate and where it keeps its jobs.
-type keptBy struct {
+// ledgerFlood is a gate under a flood of reports, with one kind of ledger.
+type ledgerFlood struct {
 	name string
 	*flood
 	jobs int // the number of jobs submitted so far
 }
 
 // measureLedgers compares gates that keep their jobs in memory only, in a file, and in an etcd cluster of three members
-// on this machine. Without etcd in PATH, it leaves that out.
+// on this machine. It skips etcd if that program is not in PATH.
 func measureLedgers(s settings) ([]figure, error) {
 	folder, err := os.MkdirTemp("", "ledger")
 	if err != nil {
@@ -66,19 +66,19 @@ func measureLedgers(s settings) ([]figure, error) {
 	} else if !errors.Is(err, exec.ErrNotFound) {
 		return nil, err
 	}
-	var gates []*keptBy
+	var gates []*ledgerFlood
 	for i, name := range places {
 		f, err := newFlood(0, storedRelaysOut, ledgers[i]...)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		defer f.close()
-		gates = append(gates, &keptBy{name: name, flood: f})
+		gates = append(gates, &ledgerFlood{name: name, flood: f})
 	}
 	return compareLedgers(s, gates)
 }
 
-func compareLedgers(s settings, gates []*keptBy) (figures []figure, err error) {
+func compareLedgers(s settings, gates []*ledgerFlood) (figures []figure, err error) {
 	var submitting, pouring []contestant
 	for _, g := range gates {
 		submitting = append(submitting, contestant{name: g.name, run: g.submit, least: submitters})
@@ -105,7 +105,7 @@ func compareLedgers(s settings, gates []*keptBy) (figures []figure, err error) {
 
 // submit submits n jobs, as many at a time as there are submitters, and returns how long the gate took to accept them.
 // Each batch is cancelled before the next is submitted; the cancellations are not timed.
-func (k *keptBy) submit(n int) (took time.Duration, err error) {
+func (k *ledgerFlood) submit(n int) (took time.Duration, err error) {
 	for done := 0; done < n; done += submitters {
 		jobs, errs := make([]string, min(submitters, n-done)), make([]error, submitters)
 		began := time.Now()

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// mergeLibrary does the work of mergeSketches with sketches-go, which has the mapping that our sketches use:
-// three sketches an entry, from the same number of streams, into three windows.
+// mergeLibrary does the work of mergeSketches with sketches-go, which maps values to buckets as our sketches do. It
+// merges three sketches for each entry, from the same number of streams, into three windows.
 func mergeLibrary(n int) (time.Duration, error) {
 	m, err := mapping.NewCubicallyInterpolatedMapping(stats.RelativeError)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 const datacenter = "east"
 
-// fakeManager acts as a manager towards a gate: it accepts every dispatch, and relays made-up entries.
+// fakeManager acts as a manager towards a gate: it accepts every dispatch, and relays generated entries.
 type fakeManager struct {
 	node    *rpc.Node
 	gate    core.Address
@@ -27,7 +27,8 @@ type fakeManager struct {
 	through  map[stats.Stream]uint64
 }
 
-// newFakeManager registers as soon as the gate leads. most is how many relays are sent before their marks arrive.
+// newFakeManager registers as soon as the gate leads. most is the maximum number of relays that the gate has not yet
+// acknowledged with marks.
 func newFakeManager(env core.Env, gate core.Address, most int) (*fakeManager, error) {
 	endpoint, err := env.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// measureScheduler runs tasks that repeatedly sleep for 1 to 1,000 µs. An operation is one sleep: a timer, two
-// keyed choices (rank and stall), a hashed event, and a switch to another task. The heaps only do the same pushes
-// and pops.
+// measureScheduler runs tasks that repeatedly sleep for 1 to 1,000 µs. An operation is one sleep: a timer, two choices
+// of the simulator (the task's rank and its stall), a hashed event, and a switch to another task. For comparison, it
+// measures plain heaps that do only the timers' pushes and pops.
 func measureScheduler(s settings) ([]figure, error) {
 	results, err := takeTurns(s, contestant{name: "coroutine", run: switches})
 	if err != nil {
@@ -80,7 +80,7 @@ func (s *naps) next() time.Duration {
 	return time.Duration(*s>>33%1000+1) * time.Microsecond
 }
 
-// world runs a World whose tasks together sleep n times. The time is measured from when all have started until
+// world runs a World whose tasks together sleep n times. The measurement begins when all tasks have started, and stops
 // before they end.
 func world(tasks int) contestant {
 	return contestant{name: fmt.Sprintf("World of %d tasks", tasks), run: func(n int) (time.Duration, error) {

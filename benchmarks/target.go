@@ -16,14 +16,14 @@ import (
 
 const plainAnswer = "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello"
 
-// loginAnswer is the answer to /login.
+// loginAnswer is the response to /login.
 const loginAnswer = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 43\r\n\r\n" +
 	`{"user": {"name": "Ann", "token": "t0ken"}}`
 
-// stall is how long the target answers nothing after the first request to /stall.
+// stall is how long the target sends no responses after the first request to /stall.
 const stall = 5 * time.Second
 
-// serveTarget is the target of all load generators, in a process of its own: it answers at once, with as little work
+// serveTarget is the target of all load generators, in a process of its own: it responds at once, with as little work
 // as possible. It prints its addresses for HTTP/1 and HTTP/2, and ends when its standard input is closed.
 func serveTarget() error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -89,7 +89,7 @@ func serveHTTP2() (net.Addr, error) {
 	return l.Addr(), nil
 }
 
-// target is a running target.
+// target is a running process that executes serveTarget.
 type target struct {
 	url     string
 	http2   string // its URL for HTTP/2

@@ -18,9 +18,9 @@ const (
 	bodySize = 100
 )
 
-// measureTransport runs 64 callers, each of which waits for the answer to its 100 bytes before its next call,
-// over loopback TCP with both ends in this process; and one sender of one-way messages, limited only by flow
-// control.
+// measureTransport measures two workloads over loopback TCP, with both ends in this process. In the first, 64 callers
+// each wait for the response to their 100 bytes before their next call. In the second, one sender sends one-way
+// messages, limited only by flow control.
 func measureTransport(s settings) ([]figure, error) {
 	ours, err := newPair(nil)
 	if err != nil {
@@ -108,7 +108,8 @@ type pair struct {
 	stops   []func()
 }
 
-// A credit stands for batch one-way messages; at most batches credits are outstanding.
+// For flow control, one credit stands for a batch of one-way messages. batch is the number of messages in it, and
+// batches is the maximum number of outstanding credits.
 const (
 	batch   = 1024
 	batches = 8

@@ -36,7 +36,7 @@ func (r result) over(rival result) float64 {
 func (r result) perSecond() float64 { return 1e9 / r.median() }
 
 // takeTurns runs the contestants in turn, s.rounds times. Before that it finds out how many operations of each
-// fill a slice, which also warms them up.
+// contestant take the time s.slice, which also warms them up.
 func takeTurns(s settings, contestants ...contestant) ([]result, error) {
 	counts := make([]int, len(contestants))
 	for i, c := range contestants {

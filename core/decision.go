@@ -2,7 +2,8 @@ package core
 
 import "log/slog"
 
-// DecisionMessage is the message of the log records about who may do what, by which a log handler can find them.
+// DecisionMessage is the message of every log record of an authorization decision. A log handler can find these records
+// by it.
 const DecisionMessage = "decision"
 
 // LogDecision records that a peer may do something, or why it may not.

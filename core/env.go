@@ -19,7 +19,8 @@ type Env interface {
 	// Context returns a context that ends when the node is shut down. A crash does not end it: a crash ends
 	// the tasks.
 	Context() context.Context
-	// WithCancel returns a child of parent. It and WithTimeout are the only sources of cancellation in core.
+	// WithCancel returns a child of parent. Code that uses core must create cancellable contexts only with WithCancel
+	// and WithTimeout.
 	WithCancel(parent context.Context) (context.Context, context.CancelFunc)
 
 	// Go starts a task, which ends when its node dies. Its name must be stable and say what the task is for

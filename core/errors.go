@@ -27,9 +27,9 @@ var (
 	ErrIndefinite = errors.New("may have been delivered")
 )
 
-// UnreachableError says why there is no connection to a peer. It matches ErrUnreachable. Its text is meant for
-// users ("cannot reach 10.0.0.7:7400: connection refused"). A caller that knows what the peer is can write a more
-// specific one from Address and Reason ("no gate at 10.0.0.7:7400: connection refused").
+// UnreachableError says why there is no connection to a peer. It matches ErrUnreachable. Its text is meant for users
+// ("cannot reach 10.0.0.7:7400: connection refused"). A caller that knows what the peer is can write a more specific
+// text from Address and Reason ("no gate at 10.0.0.7:7400: connection refused").
 type UnreachableError struct {
 	Address Address
 	Reason  string // in a few words

@@ -31,7 +31,7 @@ func TestSendErrorMatchesItsKindAndItsCause(t *testing.T) {
 	}
 }
 
-func TestUnreachablePeerIsOneSentence(t *testing.T) {
+func TestTheErrorForAnUnreachablePeerIsOneSentence(t *testing.T) {
 	refused := errors.New("dial tcp 10.0.0.7:7400: connect: connection refused")
 	err := error(&core.SendError{To: "g1:7400", Definite: true, Cause: &core.UnreachableError{
 		Address: "g1:7400", Reason: "connection refused", Cause: refused,

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// One task owns a sum. Other tasks put numbers into its mailbox; the owner waits for those, for a deadline, and
-// for its node to stop. It checks the mailbox first, so numbers that were put before the stop are still added.
+// One task owns a sum. Other tasks put numbers into its mailbox; the owner waits for numbers, for a deadline, and for
+// its node to stop. It checks the mailbox first, so numbers that were put before the stop are still added.
 func Example() {
 	node, err := transport.New(transport.Config{Name: "counter"})
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/internal/leaf"
 )
 
-// Group runs tasks that are awaited together. The first one that returns an error ends the context of the
-// others.
+// Group runs tasks that are awaited together. The first task that returns an error cancels the context of the other
+// tasks.
 type Group struct {
 	env    Env
 	ctx    context.Context
@@ -67,7 +67,7 @@ func (g *Group) Wait() error {
 			g.cancel()
 			return err
 		}
-		// Not the group's context: after a cancellation, too, Wait must wait until the tasks have ended.
+		// Do not use the group's context: even after a cancellation, Wait must wait until the tasks have ended.
 		_ = g.done.Wait(context.Background(), Forever)
 	}
 }

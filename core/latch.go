@@ -42,7 +42,8 @@ func (l *Latch) IsOpen() bool {
 	return l.seesOpen()
 }
 
-// seesOpen reports whether the latch is open, and then orders the caller after the first Open. The caller holds mu.
+// seesOpen reports whether the latch is open. If so, it tells the race detector that the first Open happens before the
+// caller. The caller holds mu.
 func (l *Latch) seesOpen() bool {
 	l.mu.Acquire(&l.opened)
 	return l.open

@@ -47,7 +47,7 @@ func TestMailboxIsABoundedQueue(t *testing.T) {
 	})
 }
 
-func TestMailboxOfNothingHoldsOne(t *testing.T) {
+func TestMailboxWithBoundZeroHoldsOneItem(t *testing.T) {
 	m := core.NewMailbox[int](newEnv(t).NewSignal(), 0)
 	require.True(t, m.Put(1))
 	require.False(t, m.Put(2))
@@ -106,7 +106,7 @@ func TestTakeEndsWithItsContextButAnItemWins(t *testing.T) {
 	require.Equal(t, "item", item)
 }
 
-func TestMailboxesShareABell(t *testing.T) {
+func TestMailboxesShareASignal(t *testing.T) {
 	env := newEnv(t)
 	signal := env.NewSignal()
 	first, second := core.NewMailbox[int](signal, 1), core.NewMailbox[int](signal, 1)

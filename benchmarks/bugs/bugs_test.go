@@ -71,7 +71,7 @@ func TestABugIsKnownByItsSymptom(t *testing.T) {
 	require.NoError(t, b.judge(outcome{}, hardPlan))
 }
 
-func TestFaultsOfWindtunnelAreErrors(t *testing.T) {
+func TestResultsThatPointToADefectInWindtunnelAreErrors(t *testing.T) {
 	found := [2]outcome{1: {failures: []failure{{confirmed: true}}}}
 	require.NoError(t, judge([]row{{outcomes: found}, {outcomes: found, same: 5, runs: 5}}))
 	require.ErrorContains(t, judge([]row{{}}), "nothing was found")
@@ -80,7 +80,8 @@ func TestFaultsOfWindtunnelAreErrors(t *testing.T) {
 }
 
 func TestAnOrdinaryBuildIsCheckedAsInTheSearch(t *testing.T) {
-	// store returns a program that has record 0, stores one more in each call if it keeps them, and fails one call.
+	// store returns a fake program that starts with record 0. If keeps is set, each write stores one more record. fails
+	// names the operation that fails, if any: "read" or "write".
 	store := func(keeps bool, fails string) func(...string) (string, bool) {
 		has := "has 0\n"
 		return func(args ...string) (string, bool) {

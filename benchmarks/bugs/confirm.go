@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// confirm reports whether an ordinary build of a store's program fails in the same way on a copy of the disk that
-// the power cut has left, or also panics when a sync fails.
+// confirm reports whether an ordinary build of a store's program shows a failure, too. It runs the program on a copy of
+// the disk that the power cut has left. For a panic, it runs the program with a failing sync instead.
 func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failure) (bool, error) {
 	if f.EndedNode == "" && f.Store == nil {
 		return false, nil

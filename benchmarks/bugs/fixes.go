@@ -19,14 +19,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// fixable is a test with a bug, beside its corrected form.
+// fixable is a test that has a bug, and the name of the corrected form of that test.
 type fixable struct {
 	bug
 	file       string // relative to the module
 	test, form string
 }
 
-// fixableFiles has modules, each with a pattern for its files that have such tests.
+// fixableFiles lists modules, each with a pattern for the files that contain its tests with bugs.
 var fixableFiles = [][2]string{
 	{root + "/cmd/windtunnel/testdata/kernels", "*_test.go"},
 	{"bugs/testdata/hard", "*/bug_test.go"},
@@ -35,8 +35,8 @@ var fixableFiles = [][2]string{
 	{root + "/examples/programs", "*_test.go"},
 }
 
-// withoutFailure has the bugs of which there is no failure to verify: a search from the seed 1 does not find the
-// first two, and the others need programs that go generate builds.
+// withoutFailure lists the bugs that give no failure to verify: a search from seed 1 does not find the first two, and
+// the other two need programs that go generate builds.
 var withoutFailure = []string{"hard/keyed-lock", "hard/presumed-abort", "programs/Rust", "programs/Java"}
 
 // inServer reports whether the bug is in SQL, in a setting of a server or in another language.
@@ -69,7 +69,7 @@ func fixables() (all []fixable, _ error) {
 	return all, nil
 }
 
-// measureFixes prints what verify says about the usual wrong fixes of each bug, and about the right one.
+// measureFixes prints what `windtunnel verify` says about the usual wrong fixes of each bug, and about the right fix.
 func (s settings) measureFixes(ctx context.Context) error {
 	all, err := fixables()
 	if err != nil {
@@ -150,7 +150,7 @@ func (s settings) findFailure(ctx context.Context, folder, test string) (string,
 	return "", errors.New("no search finds it")
 }
 
-// withEachFix calls try while a file has each of its fixes, and then restores it.
+// withEachFix writes each generated fix into a file in turn, and calls try. It then restores the file.
 func withEachFix(path string, generate func(source) []fix, try func(fix) error) (wrong error) {
 	text, err := os.ReadFile(path)
 	s, invalid := parseSource(string(text))

@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// bug is a known bug. Its control, which must pass, is the same test with a later release, or the test TestFixed.
+// bug is a known bug. Its control is a test that must pass: the same test with a later release of the module, or the
+// test TestFixed.
 type bug struct {
 	name        string
 	module, pkg string // the folder of its test's module, libraries/NAME by default, and the package in it
@@ -47,7 +48,8 @@ var (
 	hardPlan    = plan{bases: 5, runs: 300, controlRuns: 1000, leaks: true}
 )
 
-// firstRuns is the length of a short search that precedes the whole one, because a search does not end at a failure.
+// firstRuns is the number of runs of a short search that precedes the full search. It saves time, because a search does
+// not end at its first failure.
 const firstRuns = 20
 
 func (s settings) measureHardBugs(ctx context.Context) error {
@@ -79,7 +81,7 @@ func (s settings) measureBugs(ctx context.Context, all []bug, p plan) error {
 	return err
 }
 
-// measureBug prints the row of a bug.
+// measureBug searches for a bug, and prints its row of the table.
 func (s settings) measureBug(ctx context.Context, b bug, p plan) (wrong error) {
 	folder, err := s.copyTests(ctx, b)
 	if err != nil {
@@ -119,7 +121,8 @@ func (s settings) measureBug(ctx context.Context, b bug, p plan) (wrong error) {
 	return errors.Join(wrong, err)
 }
 
-// judge returns an error if a search has found another failure, or none although it must.
+// judge returns an error if a search has found a failure that is not this bug, or has found no failure although the
+// plan requires it.
 func (b bug) judge(o outcome, p plan) error {
 	for _, f := range o.failures {
 		if !strings.Contains(f.Message, b.symptom) {

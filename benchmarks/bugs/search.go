@@ -32,7 +32,7 @@ func (o outcome) rate() string {
 	return fmt.Sprintf("%d of %d", failed, o.runs)
 }
 
-// failure is the first of the runs that fail in one way.
+// failure describes the first run that has failed in a particular way.
 type failure struct {
 	Kind      string                `json:"kind"`
 	Key       string                `json:"key"`
@@ -63,7 +63,7 @@ func (s settings) measureSubjects(ctx context.Context, pkg string, all []subject
 	return judge(rows)
 }
 
-// measure searches both tests of a subject, which are in a package.
+// measure searches the two tests of a subject: with and without its safest setting. Both are in the package pkg.
 func (s settings) measure(ctx context.Context, pkg string, of subject) (r row, err error) {
 	r.subject = of
 	if r.version, err = goCommand(ctx, clusters, "list", "-m", "-f", "{{.Version}}", of.module); err != nil {

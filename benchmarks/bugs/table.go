@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// row is what was measured of a subject.
+// row holds the measurements of one store or server.
 type row struct {
 	subject
 	version    string

@@ -12,7 +12,7 @@ import (
 func Describe() string {
 	return fmt.Sprintf("%s, %d cores (GOMAXPROCS %d), %s, %s/%s%s.",
 		processor(), runtime.NumCPU(), runtime.GOMAXPROCS(0), runtime.Version(), runtime.GOOS, runtime.GOARCH,
-		loadThen())
+		initialLoadAverage())
 }
 
 // processor returns the CPU model according to /proc/cpuinfo, which only Linux has.
@@ -29,8 +29,8 @@ func processor() string {
 	return "Unnamed processor"
 }
 
-// loadThen returns the machine's load average when the run began.
-func loadThen() string {
+// initialLoadAverage returns the machine's load average when the run began.
+func initialLoadAverage() string {
 	text, err := os.ReadFile("/proc/loadavg")
 	fields := strings.Fields(string(text))
 	if err != nil || len(fields) == 0 {

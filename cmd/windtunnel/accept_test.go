@@ -60,7 +60,8 @@ func TestAcceptingABugHidesNoOtherAndSurvivesMovedLines(t *testing.T) {
 		moveLines(t, random)
 		next := plantedBugs[(slices.Index(plantedBugs, bug)+1)%len(plantedBugs)]
 		for _, other := range need.AtFull([]string{next}, plantedBugs) {
-			// In the second order, the replay of the accepted file meets the other bug.
+			// The order of the two bugs is random. If the other bug is first, the replay of the accepted file hits that
+			// bug.
 			pair, want := []string{bug, other}, 1
 			random.Shuffle(2, func(i, j int) { pair[i], pair[j] = pair[j], pair[i] })
 			if other == bug {

@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// failingEnds are the values of END with which a test of testdata fails again and again.
+// The environment variable END tells the tests in testdata how to end. With the values in failingEnds, they fail
+// repeatedly.
 var failingEnds = []string{"signal", "exit", "silent exit", "hang", "another message", "refusal", "child"}
 
 // forEachEnd runs a subtest for each way in which a test can end.
@@ -32,7 +33,8 @@ func forEachEnd(t *testing.T, ways []string, check func(t *testing.T, way string
 	}
 }
 
-// balancedAccount runs a command, and returns the account in its last line of JSON.
+// balancedAccount runs a command, and returns the account in its last line of JSON: the numbers of runs by how they
+// ended. It requires that no started run is missing from the account.
 func balancedAccount(t *testing.T, args ...string) (code int, _ account.Account, out string) {
 	t.Helper()
 	code, out = testCommandLine(t, append(args, "--json", "--seed=1", "--for=20m", "--parallel=1")...)
@@ -43,7 +45,8 @@ func balancedAccount(t *testing.T, args ...string) (code int, _ account.Account,
 	return code, last.Account, out
 }
 
-// requireNamed checks that an account has the runs that have ended in some way, and that only harmless ones pass.
+// requireNamed runs a command whose test ends in the given way. It checks that the account counts those runs, and that
+// the command does not pass if they may have failed.
 func requireNamed(t *testing.T, way string, args ...string) {
 	t.Helper()
 	code, a, out := balancedAccount(t, args...)
@@ -86,7 +89,7 @@ func TestEachCommandAccountsForEveryEnd(t *testing.T) {
 		need.Full(t)
 		forEachEnd(t, ways, func(t *testing.T, way string) {
 			args := []string{"test", "--flaky=TestEnds", "--seeds=20", "--shrink=0"}
-			if way == "hang" { // The loop would wait for it in real time.
+			if way == "hang" { // The plain go test loop of --flaky would wait for the hang in real time.
 				args = append(args, "--no-loop")
 			}
 			requireNamed(t, way, args...)

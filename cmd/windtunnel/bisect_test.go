@@ -36,7 +36,7 @@ func (r repository) git(args ...string) string {
 	return need.Git(r.t, ".", args...)
 }
 
-// commit writes pairs of a name and a text, and commits them.
+// commit writes files, given as pairs of a name and a text, and commits them.
 func (r repository) commit(subject string, files ...string) {
 	r.t.Helper()
 	for i := 0; i < len(files); i += 2 {
@@ -57,7 +57,8 @@ func (r repository) run(args ...string) (code int, out string) {
 	return c.ProcessState.ExitCode(), b.String()
 }
 
-// Each commit has a script that gives the exit code of a search, by its number.
+// Each commit has a script that stands in for a search. It takes the number of the search as $2, and exits with the
+// search's exit code.
 func TestABisectionSaysHowSureItIs(t *testing.T) {
 	const other = `echo '{"Failures": [{"key": "a.go:1"}]}' > "$1/caveats.json"; `
 	scripts := map[rune]string{
@@ -164,7 +165,7 @@ func TestCount(t *testing.T) {
 }
 `
 
-// The file is of a released version, which took the last logged line for the failure.
+// The failure file has the form of a released version, which used the position of the last logged line as the key.
 func TestBisectNamesTheCommitThatBrokeAGoTestDespiteARename(t *testing.T) {
 	need.Full(t)
 	buggy := strings.Replace(countingTest, "n.Add(1)", "n.Store(n.Load() + 1)", 1)

@@ -24,7 +24,7 @@ type failureKind struct {
 	files    []string // pairs of a name and a text; nil for a copy of this module, with plantedBug
 	bug, fix string   // a text of the first file, and what replaces it
 	search   []string // nil for go test
-	with     []string // flags that a file does not imply
+	with     []string // flags that must be repeated, because the failure file does not imply them
 }
 
 const plantedBug = `package scenarios
@@ -169,7 +169,7 @@ func failureKinds(t *testing.T) []failureKind {
 	}
 }
 
-// Most kinds need builds of their own, so they wait for the night.
+// Most kinds need builds of their own, so this test runs only in the full, nightly suite.
 func TestEveryKindOfFailureFileIsMergedReplayedVerifiedAndBisected(t *testing.T) {
 	need.Full(t)
 	for _, k := range failureKinds(t) {
@@ -186,7 +186,7 @@ func TestEveryKindOfFailureFileIsMergedReplayedVerifiedAndBisected(t *testing.T)
 			fixed := strings.Replace(buggy, k.bug, k.fix, 1)
 			r.commit("write it", append(slices.Clone(k.files), source, fixed)...)
 			r.commit("break it", source, buggy)
-			own := r.run // The command has the code of its own scenarios, so it needs the bug, too.
+			own := r.run // Built-in scenarios are compiled into the command, so it must be rebuilt with the bug.
 			if k.files == nil {
 				own = buildInRepository(t)
 			}
@@ -199,7 +199,7 @@ func TestEveryKindOfFailureFileIsMergedReplayedVerifiedAndBisected(t *testing.T)
 			}
 
 			shard, merged := t.TempDir(), t.TempDir()
-			if k.search == nil { // Package simtest has no shards, and its failures must not pass for none.
+			if k.search == nil { // Package simtest writes no shards. Merging its folder must not look like a pass.
 				require.Error(t, exec.Command("go", "test", "-vet=off", "-sim.seed=1", "-sim.out="+shard).Run())
 				expect(exitcode.Incomplete, "no search has written to")(r.run("merge", shard, "--out", merged))
 				merged = shard

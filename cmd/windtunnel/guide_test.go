@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/recheck"
 )
 
-// The tests of internal/dev/e2e/manual run its example.
+// The example in the guide is not run here, but by the tests of internal/dev/e2e/manual.
 func TestTheGuideIsPrintedAndNamesFieldsThatExist(t *testing.T) {
 	t.Parallel()
 	code, printed, problems := windtunnel(t, "guide")

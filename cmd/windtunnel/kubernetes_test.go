@@ -63,7 +63,8 @@ func readManifests(t *testing.T, pattern string) (all []manifest) {
 	return all
 }
 
-// The scripts of the Jobs run, with a windtunnel that prints its arguments and has found a bug.
+// The test runs the scripts of the Kubernetes Jobs with a fake windtunnel, which prints its arguments and exits as if
+// it had found a bug.
 func TestTheJobsRunTheirShardAndTheMerge(t *testing.T) {
 	need.Program(t, "sh")
 	bin, data := t.TempDir(), t.TempDir()
@@ -184,7 +185,7 @@ func (s apiServer) request(method, path, body string) (status int, response, war
 	return got.StatusCode, string(text), got.Header.Get("Warning")
 }
 
-// create creates an object, and has unknown fields refused.
+// create creates an object with strict validation, so that the server refuses unknown fields.
 func (s apiServer) create(m manifest) (status int, response, warning string) {
 	path := "/apis/" + m.APIVersion
 	if m.APIVersion == "v1" {
@@ -215,7 +216,8 @@ func TestKubernetesAcceptsTheManifests(t *testing.T) {
 		status, response, warning := s.create(m)
 		require.Equal(t, http.StatusCreated, status, response)
 		require.Empty(t, warning, m.Metadata.Name)
-		if m.Metadata.Name == shards.Metadata.Name { // its seed comes from this label
+		// The Job of the shards takes its seed from the label that is checked here.
+		if m.Metadata.Name == shards.Metadata.Name {
 			require.Regexp(t,
 				`"template":\{"metadata":\{[^}]*"batch.kubernetes.io/controller-uid":"[0-9a-f-]{36}"`, response)
 		}

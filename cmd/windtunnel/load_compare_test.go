@@ -32,7 +32,7 @@ func resultWith(t *testing.T, name string, code int) string {
 	return path
 }
 
-func TestALimitCountsMoreThanAnUnwrittenComparison(t *testing.T) {
+func TestACrossedLimitTakesPrecedenceOverAWriteError(t *testing.T) {
 	file := resultWith(t, "passed.json", exitcode.OK)
 	for limit, want := range map[string]int{"rate > -1%": exitcode.Failed, "max > 1%": exitcode.NotWritten} {
 		var problems bytes.Buffer

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// JOB=$(windtunnel run --detach) must get nothing else, whatever the command has to say.
+// JOB=$(windtunnel run --detach) must capture only the id, whatever other messages the command prints.
 func TestDetachPrintsOnlyTheIDOfTheJob(t *testing.T) {
 	t.Parallel()
 	gate := start(t, "gate", "--listen", "127.0.0.1:0", "--stop-within", "1s") // without workers: nothing is sent

@@ -46,7 +46,7 @@ func TestASearchNamesTheTimeThatItsJourneysNeed(t *testing.T) {
 	require.Contains(t, problems, "takes 16m20s or longer, because its iterations take 40s")
 }
 
-// The target answers 200 requests a second, whatever else the machine does: see target.Config.Parallel.
+// The target serves 200 requests a second, whatever else the machine does: see target.Config.Parallel.
 func TestTheHighestRateOfATargetIsFound(t *testing.T) {
 	need.RealTime(t)
 	target := start(t, "target", "--listen", "127.0.0.1:0", "--latency", "20ms", "--parallel", "4")

@@ -24,7 +24,8 @@ func initialize(t *testing.T, code int, args ...string) string {
 	return out.String()
 }
 
-// A browser's command has flags that init has not, and quotes that another pair of quotes would end.
+// A curl command that is copied from a browser can follow init unquoted. It has flags that init does not know, and
+// contains quotes, so that putting it in quotes would not work.
 func TestACopiedCommandFollowsInit(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "job.yaml")
 	initialize(t, exitcode.OK, file, "curl", "http://127.0.0.1/a", "-H", "X-A: it's", "--compressed", "-k")

@@ -15,7 +15,7 @@ import (
 
 //go:generate go test . -run=TestGeneratedPartsOfPagesAreFresh -write
 
-// The pages list every exit code of the command line.
+// The pages of the manual list every exit code of the command line.
 func TestGeneratedPartsOfPagesAreFresh(t *testing.T) {
 	search := column{"`test`, `races`, `sim`, `merge`", exitcode.Search()}
 	verify := column{"`verify`", exitcode.Verify()}

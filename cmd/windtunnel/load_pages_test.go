@@ -19,7 +19,7 @@ var (
 	pageCommand = regexp.MustCompile(`(?m)^ *(?:\$ )?(?:[A-Z_]+=\S+ )*windtunnel (.*?)(?:\s+#.*|\s+[|;&>].*)?$`)
 )
 
-// The commands on the pages have arguments and flags that exist.
+// The commands in the manual use only arguments and flags that exist.
 func TestPagesUseTheCommandLine(t *testing.T) {
 	need.NoRaceDetector(t)
 	t.Parallel()

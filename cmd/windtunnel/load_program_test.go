@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The page's job runs with the page's command, here for a shorter time.
+// The job that the manual shows runs with the command that the manual gives, here for a shorter time.
 func TestTheExampleInGoRunsAsItsPageSays(t *testing.T) {
 	need.Long(t)
 	text, err := os.ReadFile("../../docs/load/jobs.md")
@@ -50,7 +50,7 @@ func TestTheExampleInGoRunsAsItsPageSays(t *testing.T) {
 	require.Len(t, readResults(t, out).Workflows[0].Steps, 2)
 }
 
-func TestAProgramThatCannotBeBuiltIsNoJob(t *testing.T) {
+func TestAProgramThatCannotBeBuiltIsRefused(t *testing.T) {
 	job := jobFile(t, "name: a\ntarget: http://127.0.0.1\n"+
 		"workflows: [{name: a, rate: 1/s, duration: 1s, function: f}]\n")
 	code, _, problems := windtunnel(t, "run", job)

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// A gate keeps what `run` writes, longer than the job, and others can list, fetch, compare and look at it.
+// A gate stores the same result that `run` writes, also after it has forgotten the job. Other clients can list, fetch,
+// compare and view that result.
 func TestAGateKeepsResults(t *testing.T) {
 	t.Parallel()
 	kept := filepath.Join(t.TempDir(), "kept")
@@ -36,7 +37,7 @@ func TestAGateKeepsResults(t *testing.T) {
 	require.Zero(t, code, problems)
 	fetched, err := results.Parse("kept", []byte(said))
 	require.NoError(t, err)
-	fetched.Started = own.Started // by the gate's clock
+	fetched.Started = own.Started // the stored start time comes from the gate's clock
 	require.Equal(t, own, fetched)
 	code, said, problems = windtunnel(t, "compare", out, own.Job, "--gate", at)
 	require.Zero(t, code, problems)

@@ -32,7 +32,7 @@ workflows:
   - {name: report, after: [buy], rate: 1/s, duration: 1s, http: {url: /report}}
 `
 
-func TestATryShowsWhatIsSentReceivedAndWrong(t *testing.T) {
+func TestADryRunShowsRequestsResponsesAndErrors(t *testing.T) {
 	t.Setenv("KEY", "k7f3a9")
 	var mu sync.Mutex
 	var paths []string

@@ -51,7 +51,7 @@ func TestRunCountsExactlyWhatTheTargetReceived(t *testing.T) {
 	requireSamePage(t, out, page)
 }
 
-// requireSamePage checks that a result makes the page that its run wrote.
+// requireSamePage checks that the HTML report made from a result file equals the report that the run wrote.
 func requireSamePage(t *testing.T, results, page string) {
 	t.Helper()
 	written, err := os.ReadFile(page)

@@ -26,7 +26,8 @@ workflows:
   - {name: users, users: 2, pause: 100ms, duration: 10m, http: {url: /users, timeout: 20s}}
 `
 
-// The page pauses a job of `run`, and another command finds it and gives it a rate that it could not reach otherwise.
+// The web page pauses a job of `run`. Then another command finds the job and raises its rate, so that it sends more
+// requests than first planned.
 func TestARunningJobIsChanged(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
@@ -39,7 +40,7 @@ func TestARunningJobIsChanged(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		seen[r.URL.Path]++
-		if r.URL.Path == "/open/1300" && seen[r.URL.Path] == 1 { // its plan has 1,200
+		if r.URL.Path == "/open/1300" && seen[r.URL.Path] == 1 { // only 1,200 requests were planned
 			close(enough)
 		}
 	}))

@@ -19,16 +19,17 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// witness is a server that logs every request and how it was answered: what is said of a load test must agree with it.
+// witness is a target server that logs every request and its response. The results of a load test must agree with that
+// log.
 type witness struct {
 	*httptest.Server
 	mu       sync.Mutex
 	received int
 	byPath   map[string]int
-	byStatus map[int]int // 0: the client went away before the answer
+	byStatus map[int]int // 0: the client went away before the response
 }
 
-// newWitness starts a server. answer returns the status of the answer to request n, from 1, or waits until the client
+// newWitness starts a server. answer returns the status of the response to request n, from 1, or waits until the client
 // has gone away and returns 0.
 func newWitness(t *testing.T, answer func(n int, r *http.Request) (status int)) *witness {
 	w := &witness{byPath: map[string]int{}, byStatus: map[int]int{}}
@@ -50,20 +51,20 @@ func newWitness(t *testing.T, answer func(n int, r *http.Request) (status int)) 
 	return w
 }
 
-// truth is a load test, and what is true of it beside the log of its target.
+// truth is a test case: a load test, and what is expected of it in addition to agreeing with the log of its target.
 type truth struct {
 	name       string
 	job        string
-	require    string                           // conditions
-	answer     func(n int, r *http.Request) int // nil: 200
+	require    string                           // thresholds
+	answer     func(n int, r *http.Request) int // the status of each response; nil: 200
 	code       int
-	planned    int // requests; 0: only the log has their number
+	planned    int // the number of planned requests; 0: not known in advance
 	iterations int
 	paths      map[string]string // by path of the target: the workflow, or workflow/step, that sends there
 	also       func(t *testing.T, r *results.Document)
 }
 
-// Three steps, and the paths at which the target gets them.
+// steps defines three steps, each with its own path at the target.
 const steps = `steps: [{name: list, http: {url: /list}, pause: 200ms}, {name: cart, http: {url: /cart}},
       {name: pay, http: {url: /pay}}]`
 
@@ -104,7 +105,7 @@ func truths() []truth {
 	}...)
 }
 
-// troubles are load tests in which not everything is answered in time.
+// troubles returns load tests in which some requests get a late response, or none.
 func troubles() []truth {
 	return []truth{
 		{
@@ -112,7 +113,7 @@ func troubles() []truth {
 			job: `workflows: [{name: home, rate: 40/s, duration: 1s, http: {url: /}}]`,
 			answer: func() func(int, *http.Request) int {
 				one := make(chan struct{}, 1)
-				return func(int, *http.Request) int { // one after another, 25 a second
+				return func(int, *http.Request) int { // serves one request at a time, 25 a second
 					one <- struct{}{}
 					time.Sleep(40 * time.Millisecond)
 					<-one
@@ -148,7 +149,8 @@ func troubles() []truth {
 	}
 }
 
-// What a target has received and answered is what results.json, the summary and the table say.
+// results.json, the summary and the CSV table agree with the requests that the target has received and the responses
+// that it has sent.
 func TestEveryNumberAgreesWithTheLogOfTheTarget(t *testing.T) {
 	t.Parallel()
 	for _, c := range truths() {
@@ -160,14 +162,14 @@ func TestEveryNumberAgreesWithTheLogOfTheTarget(t *testing.T) {
 			server := newWitness(t, c.answer)
 			folder := t.TempDir()
 			out, table := filepath.Join(folder, "results.json"), filepath.Join(folder, "table.csv")
-			// On a busy machine, requests are sent late: that is not the matter here.
+			// On a busy machine, requests are sent late. This test must not fail because of that.
 			job := jobFile(t, fmt.Sprintf(
 				"name: truth\ntarget: %s\nthresholds: {send_lag_p99: 1h, require: [%s]}\n%s\n",
 				server.URL, c.require, c.job))
 			single := filepath.Join(folder, "samples.csv")
 			code, said, problems := windtunnel(t, "run", job, "--out", out, "--csv", table, "--samples", single)
 			require.Equal(t, c.code, code, "%s%s", said, problems)
-			server.Close() // waits for the last answers
+			server.Close() // waits for the last responses
 			r := readResults(t, out)
 
 			require.EqualValues(t, server.received, r.Requests, "%s", said)
@@ -200,7 +202,7 @@ func TestEveryNumberAgreesWithTheLogOfTheTarget(t *testing.T) {
 	}
 }
 
-// explains checks that failures are shown with the answers that the target gave, and that the phases of the requests
+// explains checks that failures are shown with the responses that the target sent, and that the phases of the requests
 // add up to their response times.
 func explains(t *testing.T, r *results.Document, server *witness) {
 	t.Helper()

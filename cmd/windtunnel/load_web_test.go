@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 )
 
-// get returns the content of a page, as far as it was sent until it ended.
+// get returns the body of a page. For a stream, it reads until the stream ends.
 func get(t *testing.T, url string) string {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody)
@@ -69,7 +69,8 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 	text := get(t, site+"/metrics")
 	for _, role := range []string{"", "gate", "manager", "worker"} {
 		for _, m := range metrics.Metrics(role) {
-			if !regexp.MustCompile(`certificate|_step_|iterations`).MatchString(m.Name) { // there are none here
+			// This cluster has no certificates, and the job no steps or iterations.
+			if !regexp.MustCompile(`certificate|_step_|iterations`).MatchString(m.Name) {
 				require.Contains(t, text, "\n"+m.Name)
 			}
 		}
@@ -106,7 +107,7 @@ func TestRunCanBeWatchedInABrowser(t *testing.T) {
 		return content
 	}
 	until(">running<")
-	seen() // the requests are answered now, and the job can end
+	seen() // the target now responds to the requests, and the job can end
 	require.Contains(t, until(">passed<"), ">120<")
 	require.NoError(t, run.Wait())
 }

@@ -37,7 +37,7 @@ func ownWorkflow(t *testing.T, name string) (w workflow) {
 	return w
 }
 
-// The guides say that CI runs them.
+// The documentation says that CI runs all checks of .ci/run.
 func TestAWorkflowRunsAllOfCI(t *testing.T) {
 	steps := ownWorkflow(t, "checks.yml").Jobs["run"].Steps
 	require.NotEmpty(t, steps)

@@ -108,7 +108,7 @@ func (versionCommand) Run(c *console.Console) error {
 // versionFlag is --version, which works like the version command.
 type versionFlag bool
 
-// kong calls BeforeReset if the flag was given.
+// BeforeReset is called by kong if the flag was given.
 func (versionFlag) BeforeReset(app *kong.Kong) error {
 	_ = versionCommand{}.Run(&console.Console{Out: app.Stdout})
 	app.Exit(exitcode.OK)

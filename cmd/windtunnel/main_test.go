@@ -29,7 +29,7 @@ func TestAPanicPrintsItsStackAndHasAnExitCodeOfItsOwn(t *testing.T) {
 	}), "a command that was ended by the death of its node")
 }
 
-func TestHelpAndVersionAreNoFailures(t *testing.T) {
+func TestHelpAndVersionSucceed(t *testing.T) {
 	for _, args := range [][]string{{"--help"}, {"run", "--help"}, {"--version"}, {"version"}} {
 		var out bytes.Buffer
 		c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out}

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/loadcmd"
 )
 
-// otherNames are flags under the names that other load-test tools have for them.
+// otherNames maps the flag names of other load-test tools to their equivalents in windtunnel.
 var otherNames = map[string]string{
 	"--duration": "--for 30s", "--time": "--for 30s", "--run-time": "--for 30s", "-t": "--for 30s",
 	"--vus": "--users 20", "--concurrency": "--users 20", "--connections": "--users 20", "-c": "--users 20",
@@ -65,8 +65,8 @@ func helpAfter(err error) string {
 	return "windtunnel --help"
 }
 
-// splitValue returns a flag with its value in quotes, if an argument is a part of it that a shell has split off:
-// --rate 100 per second.
+// splitValue detects an argument that a shell has split off an unquoted flag value, as in --rate 100 per second. It
+// returns the flag with its whole value in quotes, or "".
 func splitValue(parsed *kong.Context, args []string, argument string) string {
 	at := slices.Index(args, argument)
 	isFlag := func(s string) bool { return len(s) > 1 && s[0] == '-' }

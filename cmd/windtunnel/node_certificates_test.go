@@ -66,7 +66,7 @@ func startSecureCluster(t *testing.T) *secureCluster {
 	return s
 }
 
-func TestOnlyWhoMayDoesWhatInAClusterWithCertificates(t *testing.T) {
+func TestAClusterWithCertificatesEnforcesPermissions(t *testing.T) {
 	t.Parallel()
 	s := startSecureCluster(t)
 	var received atomic.Int64

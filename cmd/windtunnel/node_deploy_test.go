@@ -24,7 +24,7 @@ func accepted(t *testing.T, file string, args []string) {
 	require.True(t, parsed != nil || code == 0, "%s: %q", file, args)
 }
 
-// The files that start nodes elsewhere use commands and flags that exist.
+// The deployment files use only commands and flags that exist.
 func TestDeploymentFilesUseTheCommandLine(t *testing.T) {
 	const deploy = "../../deploy"
 	found := 0
@@ -64,7 +64,7 @@ func TestDeploymentFilesUseTheCommandLine(t *testing.T) {
 		require.NoError(t, err)
 		start := regexp.MustCompile(`ExecStart=/usr/local/bin/windtunnel (.*) --config (\S+)`).FindSubmatch(text)
 		require.NotNil(t, start, unit)
-		// The unit's comment shows the file with the other flags.
+		// A comment in the systemd unit shows a config file with further flags.
 		flags := regexp.MustCompile(`(?m)^#     (.*\n)`).FindAllSubmatch(text, -1)
 		require.NotEmpty(t, flags, unit)
 		require.Regexp(t, `#     authority: |WINDTUNNEL_JOIN=TOKEN`, string(text), unit)

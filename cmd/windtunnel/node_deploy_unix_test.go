@@ -14,7 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A node that crashes, in the environment of its unit, does not end with a code for which systemd leaves it stopped.
+// With the environment variables of its systemd unit, a node that crashes exits with a code for which systemd restarts
+// it.
 func TestSystemdRestartsANodeThatHasCrashed(t *testing.T) {
 	t.Parallel()
 	for _, role := range []string{"gate", "manager", "worker"} {

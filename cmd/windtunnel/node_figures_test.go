@@ -25,11 +25,11 @@ import (
 // figureRounds is how often each figure is measured.
 const figureRounds = 3
 
-// observed is how long a client is watched after a death: longer than any takeover takes.
+// observed is how long a client is watched after a node is killed: longer than any failover takes.
 const observed = 45 * time.Second
 
-// TestFiguresOfTakeovers measures how long the requests that a client sees stand still when the gate that leads, the
-// manager that leads or the only worker of a job is killed. All times have their defaults.
+// TestFiguresOfTakeovers measures how long a client sees no new requests when the leading gate, the leading manager or
+// the only worker of a job is killed. All timeouts have their defaults.
 func TestFiguresOfTakeovers(t *testing.T) {
 	need.Full(t)
 	need.RealTime(t)
@@ -89,8 +89,8 @@ func takeover(t *testing.T, role string) time.Duration {
 	return maxStandstill(t, at, job, func() { victim.kill(t) })
 }
 
-// maxStandstill returns the time from a death to the end of the longest time without new requests in the pushes to
-// a client.
+// maxStandstill kills a node, and finds the longest interval in which the pushes to a client show no new requests. It
+// returns the time from the kill to the end of that interval.
 func maxStandstill(t *testing.T, gates, job string, kill func()) time.Duration {
 	silent := slog.New(slog.NewTextHandler(io.Discard, nil))
 	follower, stop, err := (&remote.Process{}).StartClient(core.Address(gates), silent, 0)
@@ -133,7 +133,7 @@ workflows:
   - {name: steady, rate: 1000/s, duration: 10s, cores: 2, http: {url: /, timeout: 5s}}
 `
 
-// TestFiguresOfTheLedgersCost compares the processor time of the same job with and without a ledger.
+// TestFiguresOfTheLedgersCost compares the CPU time of the same job with and without a ledger.
 func TestFiguresOfTheLedgersCost(t *testing.T) {
 	need.Full(t)
 	need.RealTime(t)
@@ -161,7 +161,7 @@ func TestFiguresOfTheLedgersCost(t *testing.T) {
 	}
 }
 
-// processorTimes runs a job, and returns the processor time of its gate and of the other processes.
+// processorTimes runs a job, and returns the CPU time of its gate and of the other processes.
 func processorTimes(t *testing.T, place []string) (gate, others time.Duration) {
 	f := &fleet{t: t, target: newCountingTarget(t), nodes: map[string]*process{}}
 	f.start("gate", append([]string{"gate", "--listen", "127.0.0.1:0"}, place...)...)

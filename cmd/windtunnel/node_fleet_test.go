@@ -35,7 +35,7 @@ type fleet struct {
 type process struct {
 	*exec.Cmd
 	output  *transcript
-	address string // on which it listens, if any
+	address string // the address on which the process listens, if any
 	started time.Time
 	ended   chan struct{}
 }
@@ -156,7 +156,7 @@ func (o *transcript) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// nodeLog records the log of a node, which it may begin before it prints where it listens.
+// nodeLog records the log of a node. The log may begin before the node prints its address.
 type nodeLog struct{ *transcript }
 
 func (o *transcript) log() io.Writer { return nodeLog{o} }
@@ -168,7 +168,8 @@ func (l nodeLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// address returns where the node listens, or "" if it did not print that. Its log has addresses of others, too.
+// address returns where the node listens, or "" if it did not print that. It ignores the log, which also has the
+// addresses of other nodes.
 func (o *transcript) address() string {
 	found := regexp.MustCompile(`listens on (127\.0\.0\.1:\d+)`).FindStringSubmatch(o.String())
 	if found == nil {
@@ -183,7 +184,7 @@ func (o *transcript) String() string {
 	return o.text.String()
 }
 
-// countingTarget answers every request at once, and counts the requests.
+// countingTarget responds to every request at once, and counts the requests.
 type countingTarget struct {
 	*httptest.Server
 	mu       sync.Mutex
@@ -217,7 +218,7 @@ func (c *countingTarget) total() uint64 {
 	return c.received
 }
 
-// more waits until n more requests have arrived. It does not wait for a client that has ended.
+// more waits until n more requests have arrived. It stops waiting if the given client has ended.
 func (c *countingTarget) more(t *testing.T, n uint64, client ...*process) {
 	t.Helper()
 	var ended chan struct{}

@@ -24,8 +24,8 @@ func startEtcd(t *testing.T, members int, flags ...string) *etcdcluster.Cluster 
 	return c
 }
 
-// leaderOf returns the only gate that knows a job. The others name it. On a busy machine, one may not answer in time,
-// or another one may take over meanwhile: then it queries all again.
+// leaderOf returns the leader: the only gate that knows a job. The other gates respond with the leader's address. On a
+// busy machine, a gate may not respond in time, or a failover may happen meanwhile; leaderOf then asks all gates again.
 func leaderOf(t *testing.T, gates []string, job string) string {
 	t.Helper()
 	var leaders, answers []string

@@ -39,7 +39,7 @@ func TestALedgerOfTheReleasedVersionIsRead(t *testing.T) {
 	gate := start(t, "gate", "--listen", "127.0.0.1:0", "--data", data)
 	require.Contains(t, []string{
 		"2 jobs that continue, 2 that have ended",
-		"1 jobs that continue, 3 that have ended", // the deadline of one has passed since it was stored
+		"1 jobs that continue, 3 that have ended", // the deadline of one job has passed since it was stored
 		"0 jobs that continue, 4 that have ended",
 	}, gate.next(t, `^found in .*: (.*)`))
 	for _, action := range []string{"inspect", "compact"} {
@@ -54,7 +54,7 @@ func TestALedgerOfTheReleasedVersionIsRead(t *testing.T) {
 	require.Zero(t, code, problems)
 }
 
-// What a stopped gate has stored can be listed; a file that is damaged, or not there, is named.
+// The jobs of a stopped gate can be listed. If the ledger's file is damaged or missing, the error names it.
 func TestTheJobsOfAStoppedGateAreListed(t *testing.T) {
 	t.Parallel()
 	data := keptLedger(t)

@@ -22,8 +22,9 @@ datacenters: [dc-a]
 workflows: [{name: steady, rate: 100/s, duration: 20m, cores: 2, http: {url: /, timeout: 50s}}]
 `
 
-// Package deployed plays what can happen to nodes on simulated machines. This is its control on a real one: under load,
-// a gate with a ledger and a manager are killed, and a worker is paused and replaced. Each request counts once.
+// Package deployed tests the failures of nodes on simulated machines. This test confirms its results with real
+// processes: under load, a gate with a ledger and a manager are killed, and a worker is paused and replaced. Each
+// request must be counted exactly once.
 func TestRealProcessesAreReplacedUnderLoad(t *testing.T) {
 	need.Long(t)
 	t.Parallel()

@@ -60,7 +60,7 @@ func recoverFromNoMajority(r *trial) {
 		require.Less(r.t, tries, 30, "list never says %q", noLeader)
 		time.Sleep(time.Second)
 	}
-	r.kill("other") // the manager does not know it
+	r.kill("other") // the manager does not have the address of this gate
 	health, _ := r.try(r.command(), "ETCDCTL_DIAL_TIMEOUT=2s")
 	unhealthy := r.message().String()
 	for _, m := range lost {
@@ -84,7 +84,7 @@ func (r *trial) restoreEtcd(etcd *etcdcluster.Cluster) string {
 	if output, err := r.try(drop); err == nil {
 		return output
 	}
-	return r.do(drop) // on a busy machine, an etcd that has just started may not answer in time
+	return r.do(drop) // on a busy machine, an etcd that has just started may not respond in time
 }
 
 func recoverFromALostMajority(r *trial) {

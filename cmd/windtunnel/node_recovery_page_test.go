@@ -33,7 +33,7 @@ var recoveries = map[string]func(*trial){
 	"a gate has made an authority of its own": recoverFromAnotherAuthority,
 }
 
-func TestEachRowOfTheRecoveryPageHelps(t *testing.T) {
+func TestEachProcedureOfTheRecoveryPageWorks(t *testing.T) {
 	t.Parallel()
 	rows := readRecoveryPage(t)
 	require.ElementsMatch(t, slices.Collect(maps.Keys(recoveries)), slices.Collect(maps.Keys(rows)),
@@ -55,7 +55,7 @@ func TestEachRowOfTheRecoveryPageHelps(t *testing.T) {
 
 // recoveryRow is what a row of the page tells its reader to look for and to run, each in the order of the page.
 type recoveryRow struct {
-	messages []string // a "…" in one stands for any text
+	messages []string // a "…" in a message stands for any text
 	commands []string // for a shell
 }
 
@@ -67,7 +67,8 @@ var (
 	isName    = regexp.MustCompile(`^(run|follow)$`)
 )
 
-// readRecoveryPage returns the rows by their first cell. Their commands include the commands of the section that helps.
+// readRecoveryPage returns the rows by their first cell. A row's commands include the commands of the section that it
+// links to.
 func readRecoveryPage(t *testing.T) map[string]recoveryRow {
 	text, err := os.ReadFile("../../docs/operating/outages.md")
 	require.NoError(t, err)
@@ -107,11 +108,12 @@ func readRecoveryPage(t *testing.T) map[string]recoveryRow {
 	return rows
 }
 
-// trial is a cluster on which one row is tried. The row has what was not yet seen or run.
+// trial is a cluster on which the recovery of one row is tested. Messages and commands are removed from the row as they
+// are seen or run.
 type trial struct {
 	*fleet
 	recoveryRow
-	variables []string // of the commands
+	variables []string // the environment variables of the commands
 }
 
 func newTrial(t *testing.T, r recoveryRow) *trial {
@@ -158,7 +160,7 @@ func (r *trial) command() string {
 	return script
 }
 
-// try runs a script with the variables of the page and further ones, and with no others.
+// try runs a script. Its environment has only the variables of the page and the given variables.
 func (r *trial) try(script string, variables ...string) (output string, err error) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), bound)
 	defer cancel()

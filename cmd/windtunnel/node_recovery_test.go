@@ -40,7 +40,7 @@ deadline: 30m
 workflows: [{name: steady, rate: 20/s, duration: %s, cores: %d, http: {method: POST, url: /, body: x%s, timeout: 50s}}]
 `
 
-// runJob starts the client of a job whose requests have a body of some bytes.
+// runJob starts the client of a job whose requests have a body of the given size.
 func (r *trial) runJob(name, duration string, cores, bytes int) *process {
 	file := jobFile(r.t, fmt.Sprintf(recoveryJob, name, r.target.URL, duration, cores, strings.Repeat("x", bytes)))
 	return r.run("run", file, "--gate", r.nodes["gate"].address, "--connect", "5m", "--out", "results.json")
@@ -70,8 +70,8 @@ func (r *trial) completes(client *process) (id string, requests uint64) {
 	return result.Job, result.Requests
 }
 
-// worksAgain checks that no earlier load runs or holds a core: a job gets all cores, and the target only its requests.
-// Requests that were on their way may arrive during a first job.
+// worksAgain checks that no earlier load runs or holds a core: a new job gets all cores, and the target receives only
+// that job's requests. Earlier requests that were still in transit may arrive during a first job.
 func (r *trial) worksAgain() {
 	r.t.Helper()
 	r.completes(r.runJob("first", "250ms", 2, 0))
@@ -80,8 +80,8 @@ func (r *trial) worksAgain() {
 	require.Equal(r.t, requests, r.target.total()-before)
 }
 
-// losesNothing checks that a job still sends load, and cancels it. Its result must have all requests but the requests
-// of other jobs.
+// losesNothing checks that a job still sends load, and cancels it. Its result must count every request that the target
+// has received, except others, the number of requests of other jobs.
 func (r *trial) losesNothing(id string, others uint64) {
 	r.t.Helper()
 	r.target.more(r.t, 10)
@@ -159,21 +159,22 @@ func recoverFromADamagedFile(r *trial) {
 
 var clientGateTimeout = client.DefaultConfig().GateTimeout
 
-// endWithoutTheirJobs checks that clients end with the next message of the row, and write what they know.
+// endWithoutTheirJobs checks that clients whose jobs were lost end with the next message from the recovery page, and
+// write their partial results.
 func (r *trial) endWithoutTheirJobs(clients ...*process) {
 	r.t.Helper()
 	message := r.message()
 	for _, client := range clients {
 		require.Equal(r.t, exitcode.Incomplete, client.end())
-		if time.Since(client.started) < clientGateTimeout { // on a busy machine, it may give up before a gate answers
+		if time.Since(client.started) < clientGateTimeout { // on a busy machine, it may give up before a gate responds
 			client.await(r.t, message)
 		}
 		require.False(r.t, client.resultsOf(r.t).Complete)
 	}
 }
 
-// restores loses a ledger and restores it, with a job in each situation. backup is called while two jobs run and one
-// waits. restore is called later, stops the gate, and returns what drop-unfinished has printed.
+// restores simulates the loss of a ledger and restores it, with a job in each state. backup is called while two jobs
+// run and one waits. restore is called later, stops the gate, and returns what drop-unfinished has printed.
 func (r *trial) restores(backup func(), restore func() string) {
 	ended, requests := r.completes(r.runJob("ended", "250ms", 1, 0))
 	running, _ := r.startLoad("running")
@@ -247,7 +248,8 @@ func (r *trial) joins(token string) *process {
 		"--join", "@"+token)
 }
 
-// tokenOf makes an authority in a directory at some time, and returns a file with a token that is valid for a day.
+// tokenOf creates a certificate authority in a directory, as of the time at. It returns a file with a token that is
+// valid for a day.
 func (r *trial) tokenOf(authority string, at time.Time) string {
 	made, err := certificates.CreateAuthority(authority, func() time.Time { return at })
 	require.NoError(r.t, err)

@@ -35,15 +35,16 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asCommand) != "" {
 		main()
 	}
-	// The plain run needs another build of each package, so only the tests of that default have it.
+	// By default, windtunnel test also runs plain go test. That needs another build of each package, so it is turned
+	// off except in the tests of that feature.
 	if err := errors.Join(waitTogether(), os.Setenv("WINDTUNNEL_NO_PLAIN", "true")); err != nil {
 		panic(err)
 	}
 	os.Exit(m.Run())
 }
 
-// waitTogether has at least 8 tests run in parallel, however few cores there are, unless -parallel says otherwise: most
-// of their time they wait for processes, which wait for one another.
+// waitTogether lets at least 8 tests run in parallel, however few cores there are, unless -parallel says otherwise. The
+// tests spend most of their time waiting for processes.
 func waitTogether() error {
 	flag.Parse()
 	given := false
@@ -61,10 +62,11 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	require.NoError(t, err)
 	c := exec.Command(self, args...)
 	c.Env = append(slices.DeleteFunc(os.Environ(), func(variable string) bool {
-		return strings.HasPrefix(variable, "OTEL_") // a collector of the developer's
+		return strings.HasPrefix(variable, "OTEL_") // do not export to the developer's own collector
 	}), asCommand+"=1")
 	if os.Getenv("GORACE") == "" {
-		c.Env = append(c.Env, "GORACE=atexit_sleep_ms=0") // the race detector waits for a second at every end otherwise
+		// Otherwise the race detector sleeps for a second at each exit.
+		c.Env = append(c.Env, "GORACE=atexit_sleep_ms=0")
 	}
 	c.Dir = t.TempDir()
 	require.NoError(t, group.Guard(c))
@@ -88,7 +90,7 @@ func windtunnel(t *testing.T, args ...string) (code int, out, problems string) {
 type node struct {
 	*exec.Cmd
 	problems *bytes.Buffer
-	said     string // its first line
+	said     string // the first line that it has printed
 	lines    *bufio.Reader
 	address  string
 }
@@ -100,7 +102,7 @@ func start(t *testing.T, args ...string) *node {
 	t.Helper()
 	for tries := 1; ; tries++ {
 		n := &node{Cmd: command(t, args...), problems: &bytes.Buffer{}}
-		// On Windows, a process that is killed while it starts a child leaves that suspended, with the pipe open.
+		// On Windows, a process that is killed while it starts a child leaves the child suspended, with the pipe open.
 		n.Stderr, n.WaitDelay = n.problems, time.Minute
 		stdout, err := n.StdoutPipe()
 		require.NoError(t, err)
@@ -118,8 +120,8 @@ func start(t *testing.T, args ...string) *node {
 	}
 }
 
-// isPortTaken reports whether a node that is started again should try once more, and waits for a moment then: while it
-// was down, another process may have got its port.
+// isPortTaken reports whether a restarted node should try again, because another process has taken its port while it
+// was down. If so, it first waits for a moment.
 func isPortTaken(output string, tries int) bool {
 	if tries > 600 || !strings.Contains(output, "in use") {
 		return false
@@ -128,12 +130,14 @@ func isPortTaken(output string, tries int) bool {
 	return true
 }
 
-// patience leaves the timeouts as they are, so that no process is given up because the machine is busy.
+// patience adds flags that speed up heartbeats and shutdown. It does not shorten the timeouts, so that no process is
+// declared dead because the machine is busy.
 func patience(args ...string) []string {
-	return append(args, "--heartbeat", "250ms", "--stop-within", "8s") // a worker waits for half of it
+	// A stopping worker waits for half of --stop-within.
+	return append(args, "--heartbeat", "250ms", "--stop-within", "8s")
 }
 
-// next returns the group of an expression that a later line matches.
+// next waits for a line that matches a regular expression, and returns the text of the expression's group.
 func (n *node) next(t *testing.T, expression string) string {
 	t.Helper()
 	for {

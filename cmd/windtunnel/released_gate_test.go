@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// The gate of dec3f642 had a policy, and three jobs with steps of client tom: j65dbpvp was COMPLETED, j1xx2ox5 RUNNING
-// at a changed rate, and j1n53mzq QUEUED.
+// The files come from a gate of release dec3f642. It had a policy, and the client tom had three jobs with steps:
+// j65dbpvp was COMPLETED, j1xx2ox5 RUNNING at a changed rate, and j1n53mzq QUEUED.
 func TestAGateContinuesWithTheFilesOfTheReleasedVersion(t *testing.T) {
 	t.Parallel()
 	from, err := filepath.Abs("../../testdata/released/dec3f642")

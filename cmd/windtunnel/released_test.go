@@ -148,12 +148,12 @@ func TestAGoTestFailureOfTheReleasedVersionReplays(t *testing.T) {
 }
 
 // The trace of this sample depends on the order of a map, which is a part of the format.
-func TestAFailureOfTheFourthModelReplaysIdentically(t *testing.T) {
+func TestAFailureOfMachineModel4ReplaysIdentically(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "../../.ci/arm64/testdata/travel")
 	code, out := testCommandLine(t, "test", "--replay", "fourth-model.json")
 	require.Equal(t, exitcode.Failed, code, out)
-	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
+	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another Go release may change the schedule.
 		require.Contains(t, out, "replayed: identical")
 	}
 }
@@ -163,7 +163,7 @@ func TestAFailureOfReleasedWorkloadsReplaysIdentically(t *testing.T) {
 	enterModule(t, "../../testdata/released/e6bd2031/workloads")
 	_, out := testCommandLine(t, "test", "--replay", "failure.json")
 	require.Contains(t, out, "replayed: ")
-	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
+	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another Go release may change the schedule.
 		require.Contains(t, out, "replayed: identical", "has sim/cluster, or sim/check under it, gained a lock, "+
 			"or a message of package control a field? Each adds scheduling points: see the comment of package overlay")
 	}

@@ -25,8 +25,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// Each source of secrets has a marker such as Mk7cookie4Zq, here and in testdata/secrets. No escaping changes its
-// letters, so only other encodings need a search of their own.
+// Each source of secrets has a marker such as Mk7cookie4Zq, here and in testdata/secrets. A marker has only letters and
+// digits, so escaping leaves it unchanged. Only encodings such as base64 must be searched for separately.
 var (
 	marker      = regexp.MustCompile(`Mk7[a-z]+|[a-z]+4Zq`)
 	encodedText = regexp.MustCompile(`[\w+/-]{8,}`)
@@ -36,7 +36,7 @@ func markerIn(text string) string {
 	all := []string{text}
 	for _, word := range encodedText.FindAllString(text, -1) {
 		word = strings.NewReplacer("-", "+", "_", "/").Replace(word)
-		for start := range 4 { // What cannot be decoded is no such encoding.
+		for start := range 4 { // Decoding errors are ignored: most words are not encoded.
 			fromBase64, _ := base64.RawStdEncoding.DecodeString(word[start:])
 			fromHex, _ := hex.DecodeString(word[start:])
 			all = append(all, string(fromBase64), string(fromHex))
@@ -57,8 +57,8 @@ var secretsTests = []struct {
 }
 
 const (
-	// commandsWithoutSecrets get none, or print no text of a job or a run. up runs the nodes in one process, and
-	// bisect-step is a part of bisect.
+	// commandsWithoutSecrets are not searched, because they are given no secrets, or print no text of a job or a run.
+	// Two are covered by other commands: up only runs the nodes in one process, and bisect-step is a part of bisect.
 	commandsWithoutSecrets = "ops vet demo sim doctor scenarios set cancel target up token ledger guide version " +
 		"completion bisect-step"
 	// inputFlags name files that a command reads, or in which it keeps what a job needs. Each other flag with a file or
@@ -123,8 +123,8 @@ func (s *leakSearch) read(name string) string {
 	return string(text)
 }
 
-// outputFlags returns the flags with which a command writes all that it can, except those that it has been given or
-// that are unwanted. Each file is named like COMMAND.FLAG.
+// outputFlags returns the flags that make a command write every output file that it can. It leaves out flags that are
+// in args or in unwanted. Each file is named like COMMAND.FLAG.
 func (s *leakSearch) outputFlags(args []string, unwanted ...string) (flags []string) {
 	parser, err := kong.New(&commands{})
 	require.NoError(s, err)
@@ -141,7 +141,7 @@ func (s *leakSearch) outputFlags(args []string, unwanted ...string) (flags []str
 	return flags
 }
 
-// runWithOutputs is run with all outputs, except some.
+// runWithOutputs is like run, but adds the flags for all outputs except the unwanted ones.
 func (s *leakSearch) runWithOutputs(code int, args []string, unwanted ...string) string {
 	return s.run(code, slices.Concat(args[:1], s.outputFlags(args, unwanted...), args[1:])...)
 }
@@ -160,7 +160,8 @@ func (s *leakSearch) run(code int, args ...string) string {
 	return string(printed)
 }
 
-// ordinaryFailures has for some paths a status, a body, and the part of it that a report must show.
+// ordinaryFailures maps URL paths to error responses without secrets: a status, a body, and the part of the body that a
+// report must show.
 var ordinaryFailures = map[string]struct {
 	status      int
 	body, cause string
@@ -208,7 +209,7 @@ func (s *leakSearch) load() {
 	}))
 	defer collector.Close()
 	s.env = []string{"TARGET=" + target.URL, `DECLARED=Mk7declared4Zq&"`, "SHORT=1"}
-	// Only a run without a gate has samples, and only the built-in target a report.
+	// Only a run without a gate can write samples, and only the built-in target can write a report.
 	s.runWithOutputs(-1, []string{"run", "job.yaml", "--otlp", collector.URL}, "report")
 	for _, failure := range ordinaryFailures {
 		require.Contains(s, s.read("run.out"), failure.cause)
@@ -263,7 +264,7 @@ func (s *leakSearch) startNode(args ...string) *node {
 func (s *leakSearch) initJobs() {
 	s.copyInputs("init")
 	many := ""
-	for i := range 70 { // So many targets become a data file.
+	for i := range 70 { // With this many targets, init writes a data file.
 		many += fmt.Sprintf("GET http://127.0.0.1/items/%d?page=2&token=Mk7query4Zq\n", i)
 	}
 	require.NoError(s, os.WriteFile(filepath.Join(s.folder, "many.txt"), []byte(many), 0o600))
@@ -292,7 +293,7 @@ func (s *leakSearch) initJobs() {
 	require.Contains(s, s.read("recorded.yaml"), "${secrets.PASSWORD}")
 }
 
-// serverFlags have the secrets of a search, which the variables of replayEnv stand for in its files.
+// serverFlags contain the secrets of a search. Its failure files have the variables of replayEnv in their place.
 var (
 	serverFlags = []string{
 		"--env=INHERITED", "--env=SMTP=smtp://ann:Mk7url4Zq@mail.test", "--env=SIGNING_KEY=Mk7variable4Zq",

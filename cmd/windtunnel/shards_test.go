@@ -90,7 +90,7 @@ func runsOf(t *testing.T, c *exec.Cmd) (runs []simRun) {
 	return runs
 }
 
-// One bug shows in both scenarios, the other in one of them.
+// One bug shows in both scenarios, and the other bug in only one scenario.
 func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
 	need.Full(t)
 	buggy, out := withMutants(t, "client-takes-duplicates", "gate-degrade-policy-ignored"), t.TempDir()
@@ -144,7 +144,7 @@ func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
 	require.Contains(t, third.Missing[0], "shards 2/4 to 4/4 are missing")
 }
 
-// Two tests meet one bug, and a third one another bug in the same function.
+// Two tests hit the same bug, and a third test hits another bug in the same function.
 func TestShardsOfGoTestsAreMerged(t *testing.T) {
 	need.Compiler(t)
 	module, out := t.TempDir(), t.TempDir()

@@ -28,8 +28,8 @@ func endlessJob(t *testing.T) string {
 // However a run is ended from outside, its job is cancelled and the measurements are written.
 func TestARunThatIsEndedWritesItsResult(t *testing.T) {
 	t.Parallel()
-	// Under nohup the tests ignore SIGHUP, and so would what they start. A signal that is caught here has its default
-	// effect there.
+	// Under nohup this process ignores SIGHUP, and its children would inherit that. If this process catches the signal
+	// instead, it has its default effect in the children.
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGHUP)
 	t.Cleanup(func() { signal.Stop(caught) }) // after the parallel subtests
@@ -58,7 +58,7 @@ func TestARunThatIsEndedWritesItsResult(t *testing.T) {
 	}
 }
 
-// A job from standard input may never come to its end.
+// Standard input may never be closed, so reading a job from it may block forever.
 func TestARunThatReadsItsJobCanBeEnded(t *testing.T) {
 	t.Parallel()
 	run := command(t, "run", "-")
@@ -111,7 +111,7 @@ func TestAResultThatCannotBeWrittenChangesTheExitCode(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "results")
 	require.NoError(t, os.Mkdir(folder, 0o700))
 	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		_ = os.Remove(folder) // the run has checked its outputs, and waits for this answer
+		_ = os.Remove(folder) // the run has checked its outputs, and waits for this response
 	}))
 	defer target.Close()
 	job := strings.NewReplacer("builtin", target.URL, "duration: 2s", "duration: 100ms").Replace(shortJob)

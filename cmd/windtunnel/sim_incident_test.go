@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 
-// failoverBug is a mutant, the node whose death it needs, and the event that this causes.
+// failoverBug is a mutant, the node that must be killed to trigger it, and the event that the kill causes.
 type failoverBug struct{ mutant, victim, event string }
 
 var failoverBugs = []failoverBug{
@@ -29,7 +29,7 @@ var failoverBugs = []failoverBug{
 	{"gate-restart-forgets-closed-windows", "gate", "gate replaced"},
 }
 
-// With -record, it saves the results for testdata/incidents.
+// With -record, this test saves the results for testdata/incidents.
 func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
@@ -107,7 +107,7 @@ deadline: 40s
 workflows: [{name: steady, rate: 20/s, duration: 22s, cores: 2, http: {url: /private}}]
 `
 
-// causeIncident runs a job twice, and kills a node during the second one. It returns the files of their results.
+// causeIncident runs a job twice, and kills a node during the second run. It returns the files of the two results.
 func (f *fleet) causeIncident(victim string) (calm, disturbed string) {
 	t := f.t
 	f.start("gate", "gate", "--listen", "127.0.0.1:0", "--data", t.TempDir())
@@ -152,7 +152,8 @@ func recordIncident(t *testing.T, run *process, name string) {
 	require.NoError(t, os.WriteFile(path, text, 0o644))
 }
 
-// Some rows of "When something fails" in docs/operating/outages.md, on real processes. Package scenarios has all rows.
+// This test reproduces some rows of "When something fails" in docs/operating/outages.md with real processes. Package
+// scenarios tests all rows in simulation.
 func TestARealOutageIsReproduced(t *testing.T) {
 	need.RealTime(t)
 	t.Parallel()

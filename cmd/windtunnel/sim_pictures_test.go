@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// One replay writes them all: it also searches similar schedules, which takes its time.
+// A single replay writes all formats, because a replay is slow: it also searches similar schedules.
 func TestReplayExportsItsTrace(t *testing.T) {
 	need.Symlinks(t)
 	need.NoRaceDetector(t)

@@ -23,7 +23,7 @@ func TestReportThatCannotBeWrittenIsReportedBeforeTheCampaign(t *testing.T) {
 	}
 }
 
-func TestCommitIsItsSeed(t *testing.T) {
+func TestTheSeedIsDerivedFromACommitHash(t *testing.T) {
 	t.Parallel()
 	const commit = "04bbf7204bbf7204bbf7204bbf7204bbf7204bbf"
 	want := fmt.Sprintf("base seed %d, 1 scenarios\n", 0x04bbf7204bbf)

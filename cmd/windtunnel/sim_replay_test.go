@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// madeUpFailure writes a failure file for a run that did not fail: it has the default schedule of a scenario, if there
-// are no choices.
+// madeUpFailure writes a failure file for a run that did not fail. Without choices, the file describes the default
+// schedule of a scenario.
 func madeUpFailure(t *testing.T, choices explore.Choices) string {
 	t.Helper()
 	file := explore.NewFile("broken-connections", "random", 1, explore.Outcome{

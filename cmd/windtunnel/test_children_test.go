@@ -39,7 +39,7 @@ func TestInexactTestsAreSearched(t *testing.T) {
 	}
 }
 
-func TestASearchSaysWhatItsFailureFilesBreak(t *testing.T) {
+func TestASearchWarnsIfItsFailureFilesBreakATest(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "testdata/inputs")
 	search := func(flags ...string) string {

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// What the comments of package sim/cluster promise, and a race between machines.
+// The module's tests check what the comments of package sim/cluster promise. One of them has a race between machines.
 func TestClustersOfOrdinaryPrograms(t *testing.T) {
 	need.Full(t)
 	inClusterModule(t)
@@ -117,7 +117,8 @@ func inClusterModule(t *testing.T) {
 	enterModule(t, "testdata/cluster")
 }
 
-// release has the go command find a version of the module in the current folder, with these files.
+// release publishes a version of the module that is in the current folder, with the given files, on a local module
+// proxy that the go command then uses.
 func release(t *testing.T, module, version string, files ...string) {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "go", "env", "GOMODCACHE").Output()

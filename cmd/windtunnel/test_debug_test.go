@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
-// debugsNodeA replays a failure of a cluster with a program in the place of the debugger. That notes the arguments of
-// the process which waits for it.
+// debugsNodeA replays a failure of a cluster with a fake debugger, which records the arguments of the process that
+// waits to be debugged.
 func debugsNodeA(t *testing.T, file string) {
 	t.Helper()
 	folder := t.TempDir()

@@ -33,7 +33,7 @@ func TestReportSaysThatShrinkingHasRunOutOfTime(t *testing.T) {
 	require.Contains(t, out, "shrinking has run out of time")
 }
 
-func TestFailureOfTheLoopBecomesTheTarget(t *testing.T) {
+func TestFlakySearchesForTheFailureThatItsPlainLoopHasSeen(t *testing.T) {
 	need.Full(t)
 	need.CC(t)
 	out := searchIn(t, "testdata/flakes")(exitcode.Failed, "--flaky", "TestDataRace", "--race")
@@ -42,7 +42,7 @@ func TestFailureOfTheLoopBecomesTheTarget(t *testing.T) {
 	require.Contains(t, out, "TestDataRace: found a failure: data race at loop_test.go:")
 }
 
-func TestLoopNamesWhatAFailureNeeds(t *testing.T) {
+func TestFlakyLoopNamesWhatAFailureNeeds(t *testing.T) {
 	search := searchIn(t, "testdata/flakes")
 	out := search(exitcode.OK, "--flaky", "TestRegisters", "--seeds", "10")
 	require.Regexp(t, `no failures(?s).*not counted: .* in round 2 of each process`, out)
@@ -51,7 +51,8 @@ func TestLoopNamesWhatAFailureNeeds(t *testing.T) {
 	require.Regexp(t, `(?s)beside the other tests of its package has failed.*of: go test \S+ (-race )?-count=1\n`, out)
 }
 
-// simulateIn is searchIn for --flaky without its loop, whose failures depend on the load of the machine.
+// simulateIn is like searchIn for --flaky, but turns off the loop of plain go test runs, whose failures depend on the
+// load of the machine.
 func simulateIn(t *testing.T, module string) func(code int, flags ...string) string {
 	t.Helper()
 	search := searchIn(t, module)

@@ -17,14 +17,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// inGuidedModule changes to a copy of the module with bugs that a blind search seldom finds.
+// inGuidedModule changes to a copy of the module with bugs that an unguided search seldom finds.
 func inGuidedModule(t *testing.T) {
 	t.Helper()
 	need.Compiler(t)
 	enterModule(t, "testdata/guided")
 }
 
-// searchGuided searches tests of that module, and returns the output and the failures by the names of their files.
+// searchGuided searches tests of the module of inGuidedModule, and returns the output and the failures by the names of
+// their files.
 func searchGuided(t *testing.T, pattern string, flags ...string) (out string, failures map[string]explore.File) {
 	t.Helper()
 	require.NoError(t, os.RemoveAll("testdata/failures"))

@@ -57,7 +57,7 @@ func TestAFailureThatWritesIntoTheSourceTreeIsReportedAndLeavesNothing(t *testin
 	require.NoDirExists(t, "saves/testdata/inputs")
 }
 
-func TestTestsMeetTheirNeighbors(t *testing.T) {
+func TestTestsAreSearchedTogetherWithOtherTestsOfTheirPackage(t *testing.T) {
 	for folder, want := range map[string]string{
 		"late":     `"test":"TestCounts","neighbors":\["TestRuns"\]`,
 		"order":    `"test":"TestReads","neighbors":\["TestWrites"\]`,

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// Assertions of both libraries fail tests that check nothing themselves, also on disks that are full or lose power.
+// Assertions in a program, from package assert or from the Antithesis SDK, fail tests that check nothing themselves,
+// also on disks that are full or lose power.
 func TestAssertionsOfProgramsAreJudged(t *testing.T) {
 	need.Full(t)
 	enterModule(t, "testdata/tickets")
@@ -86,7 +87,7 @@ func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
 		` *read by client \d returned \d+; .* correct\n +\+[\d.]+s +to .* client \d  `, out)
 }
 
-// Runs that continue from before the delay of a goroutine have other delays, so that few of them fail.
+// Runs that branch off before the goroutine's delay get other delays, so few of them fail.
 func TestChecksOfAFailureSayWhenItBecameLikely(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "testdata/checks")

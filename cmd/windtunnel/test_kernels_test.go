@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 )
 
-// kernels has the tests of testdata/kernels with a bug: the kind of its failure, and a part of the line at which a
-// goroutine must be delayed.
+// kernels describes the tests of testdata/kernels, each of which is a minimal example of a bug: the kind of its
+// failure, and a part of the line at which a goroutine must be delayed.
 var kernels = map[string]struct{ kind, delayed string }{
 	"TestCheckThenAct":          {"wrong result", "mu.Lock()"},
 	"TestLostWakeUp":            {"deadlock", "changed.Wait()"},

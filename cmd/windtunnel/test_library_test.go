@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 )
 
-// The tests of the standard library specify what the overlay imitates.
+// These tests run the standard library's own tests on the patched runtime and library. They check that the overlay
+// behaves like the code that it replaces.
 
 // A difference is an entry of testdata/stdlib/differences.txt.
 type difference struct {
@@ -41,7 +42,8 @@ func readDifferences(t *testing.T) (all []difference) {
 	return all
 }
 
-// outcomeOf returns how a test has differed from a clean search in memory, or nothing.
+// outcomeOf returns "" if a test has passed its search on the simulated network. Otherwise it returns a word for what
+// has happened instead.
 func outcomeOf(test search.Searchable) string {
 	switch {
 	case test.Status == search.CouldNotRun:
@@ -65,7 +67,7 @@ func searchLibrary(t *testing.T, expected []difference, seeds, pkg string) (test
 	// With --out, no failure file is written into the toolchain.
 	code, out := testCommandLine(t, "test", pkg, "--short", "--skip", strings.Join(slow, "|"), "--seed", "1",
 		"--seeds", seeds, "--for", "5h", "--shrink", "0", "--out", t.TempDir(), "--json")
-	// A test that is in doubt has the outcome "fails", which the caller compares with the list.
+	// A test without a verdict gets the outcome "fails", which the caller compares with the expected differences.
 	doubts := strings.Count(out, "the search has no verdict")
 	require.True(t, code <= 1 || doubts > 0, out)
 	for line := range strings.Lines(out) {

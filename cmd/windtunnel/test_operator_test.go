@@ -71,7 +71,7 @@ func TestClustersCannotTellIfATestReliesOnTheLongestWorkload(t *testing.T) {
 	require.Regexp(t, `(?s)--- FAIL.*too short`, out)
 }
 
-// interrupter interrupts a command when that prints a text.
+// interrupter interrupts a command when the command prints a given text.
 type interrupter struct {
 	text      string
 	interrupt func()

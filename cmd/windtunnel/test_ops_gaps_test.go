@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-func TestGapsOfTypesAreNamedBesideAFailure(t *testing.T) {
+func TestUncheckedOperationsOfTypesAreReportedBesideAFailure(t *testing.T) {
 	need.Compiler(t)
 	released, err := filepath.Abs("../../testdata/released/e6bd2031/ops-wrong-result.json")
 	require.NoError(t, err)
@@ -26,7 +26,7 @@ func TestGapsOfTypesAreNamedBesideAFailure(t *testing.T) {
 	require.Contains(t, out, "had a rare random result")
 	require.NotContains(t, out, "Ping")
 
-	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
+	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another Go release may change the schedule.
 		_, out = testCommandLine(t, "test", "--replay", released)
 		require.Contains(t, out, "replayed: identical", "has sim/ops gained a scheduling point?")
 	}

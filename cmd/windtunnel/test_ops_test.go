@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// Each type of the module has a bug that go test seldom finds, except one that has none.
+// All but one of the module's types have a bug that go test seldom finds.
 func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 	need.Full(t)
 	root, err := filepath.Abs("../..")
@@ -39,7 +39,7 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 	require.NotContains(t, out, "FAIL: example.com/planted.TestCorrect")
 	require.Contains(t, out, "plain Go test: testdata/failures/Stop_Stop-", "it needs only the standard library")
 
-	// Every finding is there again in a new process.
+	// Every finding replays in a new process.
 	files, err := filepath.Glob("testdata/failures/*.json")
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, len(files), len(planted), out)
@@ -52,7 +52,8 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 	require.Contains(t, out, "repeat it: go test -run ")
 }
 
-// Goroutines that poll take steps in all later runs of a process. That is no failure, and does not hide one.
+// Goroutines that poll keep taking steps in all later runs of a process. That must not count as a failure, nor hide a
+// real failure.
 func TestBugsOfTypesAreFoundBesideGoroutinesThatPoll(t *testing.T) {
 	need.Full(t)
 	enterModule(t, "testdata/ops")

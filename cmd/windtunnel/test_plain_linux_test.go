@@ -22,14 +22,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// plainModule is a module in the working directory, with packages of a file in testdata/plain.
+// plainModule is a module in the working directory, whose packages come from a file in testdata/plain. Each package has
+// a failing form and a corrected form.
 type plainModule struct {
 	t     *testing.T
 	files map[string]string // by path, with both forms
 	wants map[string]string // by package, a pattern for the output about its failing form
 }
 
-// newPlainModule turns the plain run on, and writes the failing forms of some packages, or of all.
+// newPlainModule enables the plain run, in which windtunnel test also runs ordinary go test. It writes the failing
+// forms of the given packages, or of all packages.
 func newPlainModule(t *testing.T, file string, packages ...string) plainModule {
 	need.CC(t)
 	text, err := os.ReadFile("testdata/plain/" + file)

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// enterModule makes a copy of a folder the working folder, as a module of a workspace that has this module, too.
+// enterModule copies a folder and makes the copy the working directory. The copy is a module in a workspace that also
+// contains windtunnel's module.
 func enterModule(t *testing.T, folder string) {
 	t.Helper()
 	root, err := filepath.Abs("../..")

@@ -24,7 +24,7 @@ func TestReportsLeadToTheRacingLines(t *testing.T) {
 	search := []string{"test", ".", "--seed", "1", "--seeds", "60", "--for", "20m"}
 	code, out := exactCommandLine(t, append(search, "--out", "out")...)
 	require.Equal(t, exitcode.Failed, code, out)
-	// A busy machine may disturb some plain runs, but not all.
+	// A busy machine may disturb some runs of plain go test, but not all.
 	const confirmed = `plain go test, with .*: (all|\d+) of \d+ runs fail in the same way`
 	for claim, pattern := range map[string]string{
 		"the race after 20,000 operations is shown": `queue.go:\d+ +close\(q.Items\) .*OVERTAKES\)\n`,

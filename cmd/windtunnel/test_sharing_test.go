@@ -36,7 +36,7 @@ func TestAFailureWithFilePointsReplaysOnEachFileSystem(t *testing.T) {
 		}
 		t.Setenv("TMPDIR", folder)
 		out := search(exitcode.Failed, "--replay", "file-points.json")
-		if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
+		if strings.HasPrefix(runtime.Version(), "go1.26") { // Another Go release may change the schedule.
 			require.Contains(t, out, "replayed: identical", folder)
 		}
 	}
@@ -51,7 +51,7 @@ func canRunFrom(t *testing.T, folder string) bool {
 		exec.CommandContext(t.Context(), script).Run() == nil
 }
 
-func TestAWindowInASharedTransportIsFound(t *testing.T) {
+func TestARaceInASharedTransportIsFound(t *testing.T) {
 	search := searchIn(t, "testdata/sharing")
 	search(exitcode.OK, "./transport", "--run", "Fixed", "--seeds", "200")
 	out := search(exitcode.Failed, "./transport", "--skip", "Fixed", "--seeds", "200")

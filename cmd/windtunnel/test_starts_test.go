@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestRacesOfTheStartAndOfThePresentDateReplay(t *testing.T) {
+func TestFailuresThatNeedInitializationRacesOrThePresentDateReplay(t *testing.T) {
 	find, now := searchIn(t, "testdata/starts"), time.Now().Format(time.RFC3339)
 	t.Setenv("ISSUED", now)
 	out := find(exitcode.Failed, "--seeds", "100")

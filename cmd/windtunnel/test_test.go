@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// An ordinary module with a cache that loads a value twice if two goroutines ask for it at the same time.
+// The test searches an ordinary module with a cache that loads a value twice if two goroutines ask for it at the same
+// time.
 func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 	need.Compiler(t)
 	module := t.TempDir()
@@ -62,8 +63,8 @@ func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 	require.Contains(t, out, "--- FAIL: example.com/counter.TestLoadsOnce: wrong result, in the replay of its file")
 }
 
-// debugged replays a failure with a program in the place of the debugger, which runs the test. It returns the output of
-// the command and the output of the test.
+// debugged replays a failure with a fake debugger, which only runs the test. It returns the output of the command and
+// the output of the test.
 func debugged(t *testing.T, file string) (out, seen string) {
 	t.Helper()
 	folder := t.TempDir()
@@ -81,7 +82,8 @@ exec "$binary" "$@" >"$SEEN"` + "\n"
 	return out, string(text)
 }
 
-// testCommandLine is exactCommandLine with -v for windtunnel test, whose output then has all that a search knows.
+// testCommandLine is like exactCommandLine, but adds -v to windtunnel test, so that the output has every detail of the
+// search.
 func testCommandLine(t *testing.T, args ...string) (code int, out string) {
 	t.Helper()
 	if args[0] == "test" {

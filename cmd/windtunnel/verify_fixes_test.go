@@ -35,7 +35,8 @@ func TestSend(t *testing.T) {
 }
 `
 
-// closingTest has a narrow window. Behind a sleep, one delay does not reach it.
+// closingTest has a narrow race window. After a sleep is added as a wrong fix, a single delay does not reproduce the
+// failure.
 const closingTest = `package shop
 
 import ("sync/atomic"; "testing"; "time")

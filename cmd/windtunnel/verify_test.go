@@ -160,7 +160,8 @@ func (c *counter) Next() int64 {
 func TestCounter(t *testing.T) { ops.Check(t, func() *counter { return &counter{} }, (*counter).Next) }
 `
 
-// The file names one program, but its rate is the rate of all programs that the test generates.
+// The failure file records one generated program, but its failure rate is measured over all programs that the test
+// generates.
 func TestVerifyJudgesEditsOfATypeByAllPrograms(t *testing.T) {
 	need.Full(t)
 	r := newSimulationRepository(t)

@@ -28,7 +28,7 @@ func view(first bool) {
 }
 `
 
-// pausingTest has always waited for some time, and not for its goroutines.
+// pausingTest sleeps instead of waiting for its goroutines. The sleep is there before the fix, too.
 const pausingTest = `package shop
 
 import ("context"; "testing"; "time")
@@ -45,7 +45,7 @@ func TestViews(t *testing.T) {
 }
 `
 
-func TestVerifyCountsNoOldWaitAgainstAFix(t *testing.T) {
+func TestVerifyDoesNotBlameAFixForAnExistingSleep(t *testing.T) {
 	need.Compiler(t)
 	const limit = `fixed, with 99% confidence\n(?s).*only a delay of \S+ at a.go:11 .* unchanged wait at a_test.go:10\n`
 	atomic := []string{"Store(views.Load() + 1)", "Add(1)"}

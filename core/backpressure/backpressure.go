@@ -7,15 +7,15 @@
 //
 // A level rises at once and falls only when the fill is ten points below the threshold that raised it, so
 // that a buffer that hovers around a threshold does not make it flap. The level of several buffers, or of
-// several nodes, is their maximum. A level restrains LOW messages only: results, status, acknowledgements,
-// marks and a stream's last flush are never held, and what is held is kept, not dropped.
+// several nodes, is their maximum. A level restrains only low-priority messages. Results, status,
+// acknowledgements and the last flush of a worker are never withheld, and withheld messages are kept, not dropped.
 //
 // A Gauge belongs to one task. Everything else here is a pure function.
 package backpressure
 
 import "time"
 
-// Level is how much a full receiver asks its senders to hold back.
+// Level says how much an overloaded receiver asks its senders to slow down.
 type Level uint8
 
 // The levels, lowest first.
@@ -56,7 +56,8 @@ func (l Level) Interval(base time.Duration) time.Duration {
 	}
 }
 
-// The fill from which each level is in force, and how far below that it must fall to end the level.
+// These are the fill ratios at which the levels begin, and how far the fill must fall below such a ratio to end the
+// level.
 const (
 	throttleFill = 0.70
 	batchFill    = 0.85

@@ -24,7 +24,7 @@ type Cond struct {
 	locker sync.Locker
 
 	mu      leaf.Guard
-	chosen  leaf.Edge // for a waiter that is chosen as it gives up
+	chosen  leaf.Edge // orders a waiter after a Signal that chooses it just as it gives up
 	waiting []core.Signal
 }
 

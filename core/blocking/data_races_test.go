@@ -24,7 +24,7 @@ type operations map[rune]func()
 type counterparts struct {
 	letters string
 	longest int                     // the length of the longest sequence of calls that is tried
-	isValid func(calls string) bool // nil if every sequence is
+	isValid func(calls string) bool // nil if every sequence is valid
 	ours    func(env core.Env) operations
 	theirs  func() operations
 }
@@ -192,7 +192,8 @@ func hasRace(t *testing.T, writer, reader int, boot func(env core.Env) []func())
 	return f != nil
 }
 
-// Each call of a sequence has a task of its own. The last task is ordered after the same tasks with both types.
+// Each call of a sequence has a task of its own. The race detector must see the same happens-before edges to the last
+// task with our type as with Go's type.
 func TestTypesOrderTasksAsTheirCounterpartsDo(t *testing.T) {
 	for name, c := range map[string]counterparts{
 		"RWLock": rwLocks(), "WaitGroup": waitGroups(), "Once": onces(), "Cond": conds(), "Latch": latches(),
@@ -218,8 +219,9 @@ func TestTypesOrderTasksAsTheirCounterpartsDo(t *testing.T) {
 	}
 }
 
-// waitings has values for which two tasks wait, until a third releases both. The types of Go cannot wait in a World.
-func waitings() map[string]func(context.Context, core.Env) (wait, release func()) {
+// blockingCases returns, for each type, a function on which two tasks block, and a function with which a third task
+// releases both. Go's own types are not compared, because they cannot block in a World.
+func blockingCases() map[string]func(context.Context, core.Env) (wait, release func()) {
 	return map[string]func(context.Context, core.Env) (wait, release func()){
 		"RLock": func(ctx context.Context, env core.Env) (_, _ func()) {
 			l := blocking.NewRWLock(env)
@@ -255,14 +257,14 @@ func waitings() map[string]func(context.Context, core.Env) (wait, release func()
 	}
 }
 
-// noLock leaves only the order of a Cond itself.
+// noLock is a lock that does nothing, so that any happens-before edge comes from the Cond itself.
 type noLock struct{}
 
 func (noLock) Lock()   {}
 func (noLock) Unlock() {}
 
 func TestWaitersAreOrderedAfterTheirReleaseButNotAfterEachOther(t *testing.T) {
-	for name, waiting := range waitings() {
+	for name, waiting := range blockingCases() {
 		boot := func(env core.Env) []func() {
 			wait, release := waiting(env.Context(), env)
 			return []func(){wait, wait, release}

@@ -54,7 +54,7 @@ func TestOperationsOfWaitGroup(t *testing.T) {
 		ops.AnyResult()) // with an ended context, Wait succeeds only if nobody works
 }
 
-// box is a value that tasks wait for, as one makes it with a Cond.
+// box is a typical use of a Cond: a value that tasks wait for.
 type box struct {
 	sync.Locker
 	full *blocking.Cond

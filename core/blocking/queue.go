@@ -81,7 +81,7 @@ func (q *Queue[T]) TryTake() (item T, ok bool, err error) {
 	return item, false, nil
 }
 
-// Close makes puts fail from now on, and takes once the queue is empty. Calling it again does nothing.
+// Close makes every later Put fail. Take fails once the queue is empty. Calling Close again does nothing.
 func (q *Queue[T]) Close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -19,7 +19,8 @@ import (
 
 type put struct{ item int }
 
-// boundedQueue is the model for a history of puts and takes. The input of a put is a put, that of a take is nil.
+// boundedQueue is the model for a history of puts and takes. The input of a put is a value of type put, and the input
+// of a take is nil.
 func boundedQueue(bound int) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return []int{} },
@@ -84,7 +85,7 @@ func TestQueueIsLinearizableAlsoWhenTasksGiveUp(t *testing.T) {
 		}
 		r.Linearizable("queue", boundedQueue(bound), history, time.Minute)
 	})
-	if report.Runs == 500 { // not a replay, and not fewer runs because of a flag
+	if report.Runs == 500 { // only after a full search: not in a replay, or with fewer runs because of a flag
 		require.NotEmpty(t, report.Reached, "nobody gave up")
 	}
 }
@@ -129,7 +130,7 @@ func TestEverythingPutIsTakenOnceBeforeTheQueueSaysClosed(t *testing.T) {
 	})
 }
 
-func TestCloseEndsAllWhoWaitInEveryOrder(t *testing.T) {
+func TestCloseWakesAllWaitersInEveryOrder(t *testing.T) {
 	everyOrder(t, func(r require.TestingT, env core.Env) {
 		queue, full := blocking.NewQueue[int](env, 1), blocking.NewQueue[int](env, 1)
 		require.NoError(r, full.Put(env.Context(), 1))

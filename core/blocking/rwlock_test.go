@@ -36,7 +36,7 @@ func (h *holders) read(env core.Env) {
 	h.readers.Add(-1)
 }
 
-func TestWriterIsAloneAndNobodyIsForgotten(t *testing.T) {
+func TestWriterIsExclusiveAndEveryWaiterGetsTheLock(t *testing.T) {
 	bothWorlds(t, func(r require.TestingT, env core.Env) {
 		lock, inside := blocking.NewRWLock(env), &holders{r: r}
 		group, cancel := newGroup(env)

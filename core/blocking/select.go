@@ -18,10 +18,10 @@ type Case interface {
 	leave(signal core.Signal)
 }
 
-// Select waits until one of the cases can proceed, performs only that one, and returns its index. If several can
-// proceed, it chooses the first in argument order, so cases that must not starve, such as a stop, belong first.
-// With ErrClosed, the index is that of the case whose queue is closed. If ctx ends first, the index is -1 and err
-// is context.Cause(ctx).
+// Select waits until one of the cases can proceed, performs only that case, and returns its index. If several can
+// proceed, it chooses the first in argument order, so cases that must not starve, such as a stop, belong first. With
+// ErrClosed, the index identifies the case whose queue is closed. If ctx ends first, the index is -1 and err is
+// context.Cause(ctx).
 func Select(ctx context.Context, env core.Env, cases ...Case) (index int, err error) {
 	return await(ctx, env, "select", cases)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/blocking"
 )
 
-func TestSelectDoesTheFirstThatIsPossibleAndNoOther(t *testing.T) {
+func TestSelectPerformsOnlyTheFirstReadyCase(t *testing.T) {
 	bothWorlds(t, func(r require.TestingT, env core.Env) {
 		empty, stop := blocking.NewQueue[int](env, 1), blocking.NewQueue[int](env, 1)
 		several := blocking.NewQueue[string](env, 2)
@@ -44,8 +44,8 @@ func TestSelectDoesTheFirstThatIsPossibleAndNoOther(t *testing.T) {
 	})
 }
 
-// Both items arrive at once. If the chooser already waits, it is notified of both and takes the first; the other
-// task waits for the second only.
+// Two queues get an item at the same time. If the task in Select already waits, it is notified of both and takes the
+// first. It must then wake the other task, which waits only for the second queue.
 func TestWokenTaskThatTakesSomethingElsePassesItOn(t *testing.T) {
 	everyOrder(t, func(r require.TestingT, env core.Env) {
 		first, second := blocking.NewQueue[int](env, 1), blocking.NewQueue[int](env, 1)

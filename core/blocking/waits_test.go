@@ -57,7 +57,7 @@ func TestSignalIsNotLostWithAWaiterThatGivesUp(t *testing.T) {
 }
 
 // If one task is not woken when its turn comes, all of them stop.
-func TestConditionHandsTurnsOver(t *testing.T) {
+func TestCondLetsTasksTakeTurns(t *testing.T) {
 	bothWorlds(t, func(r require.TestingT, env core.Env) {
 		locker := env.NewLocker()
 		cond := blocking.NewCond(env, locker)
@@ -164,7 +164,7 @@ func TestOnceIsDoneWhenAnyCallReturns(t *testing.T) { bothWorlds(t, onceProgram)
 
 func TestOnceInEveryOrder(t *testing.T) { everyOrder(t, onceProgram) }
 
-func TestOnceIsNotWaitedForBeyondItsContext(t *testing.T) {
+func TestWaitingForOnceEndsWithTheContext(t *testing.T) {
 	bothWorlds(t, func(r require.TestingT, env core.Env) {
 		once, begun, let := blocking.NewOnce(env), core.NewLatch(env), core.NewLatch(env)
 		group, cancel := newGroup(env)

@@ -18,13 +18,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// gateAnswer is an answer that a gate always gives.
+// gateAnswer is a response that a fake gate gives to every call.
 type gateAnswer struct {
 	name  string
 	reply func(r rpc.Responder) // nil: no gate listens
 }
 
-// gateAnswers returns all of them: each refusal that there is, and none.
+// gateAnswers returns every possible refusal, and the cases without a response.
 func gateAnswers() []gateAnswer {
 	all := []gateAnswer{{"no gate", nil}, {"no answer", func(rpc.Responder) {}}}
 	for code := rpc.Code(1); !strings.HasPrefix(code.Error(), "code "); code++ {
@@ -70,8 +70,8 @@ var clientCalls = []struct {
 	}},
 }
 
-// clientBehavior is what a client does with each answer to each call: whether it calls the first of two gates again,
-// which answer alike, and what the user learns in the end, or after ten minutes.
+// clientBehavior is what a client does with each response to each call. There are two gates, which respond alike. The
+// table says whether the client calls the first gate again, and what the user learns in the end, or after ten minutes.
 const clientBehavior = `
 job.submit
 and job.cancel
@@ -126,7 +126,8 @@ job.subscribe
   another program's code  again,  still waits
 `
 
-// Every answer to every call. A new code or call is missing in the table until somebody has thought about it.
+// The test tries every response to every call. A new error code or call makes it fail until somebody adds the expected
+// behavior to the table.
 func TestWhatAClientDoesWithEachAnswer(t *testing.T) {
 	table, last := "", ""
 	for _, call := range clientCalls {
@@ -143,12 +144,12 @@ func TestWhatAClientDoesWithEachAnswer(t *testing.T) {
 	require.Equal(t, clientBehavior, table)
 }
 
-// behavior makes a call to two gates that answer alike.
+// behavior makes a call to two gates that respond alike.
 func behavior(t *testing.T, answer gateAnswer, method string, call func(context.Context, *Client) error) string {
 	t.Helper()
 	tries, end := 0, ""
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
-		tries = 0 // by this run: the check repeats it
+		tries = 0 // count only this run, because the check repeats runs
 		w := r.World(sim.Config{})
 		for _, name := range []string{"g1", "g2"} {
 			w.AddNode(name, func(env core.Env) {

@@ -102,7 +102,7 @@ func (b *Books) window(w protocol.WindowCounts) {
 	}
 }
 
-// fold moves the older half of the windows into one sum. If Config.Windows is large enough, they are too old for
+// fold moves the earlier half of the windows into one sum. If Config.Windows is large enough, they are too old for
 // further revisions.
 func (b *Books) fold() {
 	for _, k := range slices.Sorted(maps.Keys(b.windows))[:len(b.windows)/2] {

@@ -44,7 +44,7 @@ type Client struct {
 	mu                   sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	sessions             []*Session
 	runningSubscriptions int  // number of subscriptions' tasks
-	leaving              bool // no session is opened any more
+	leaving              bool // no new session may be opened
 }
 
 // firstRetry is the maximum wait before the first retry of a call.
@@ -95,10 +95,10 @@ func (c *Client) Run() error {
 	return nil // shutdown was requested
 }
 
-// Submit submits a job, and retries under the same key until it is known whether the gate has accepted it. The
-// error is the gate's refusal (rpc.Invalid, rpc.Conflict, rpc.NotFound), or the error of the last try when
+// Submit submits a job, and retries under the same key until it is known whether the gate has accepted it. The error is
+// the gate's refusal (rpc.Invalid, rpc.Conflict, rpc.NotFound), or the error of the last attempt when
 // Config.SubmitTries is reached or ctx ends. It matches core.ErrIndefinite if the gate may have accepted any of the
-// tries. A large job takes as long as its link needs, and reports to rpc.WithProgress.
+// attempts. A large job takes as long as its link needs, and reports to rpc.WithProgress.
 func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) (protocol.Submitted, error) {
 	var submitted protocol.Submitted
 	submit := protocol.Submit{Key: key, Spec: spec, CancelUnattended: c.config.CancelUnattended}
@@ -127,15 +127,15 @@ func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) 
 	return submitted, nil
 }
 
-// tries records whether any try of a request may have had an effect.
+// tries records whether any attempt of a request may have had an effect.
 type tries struct{ mayHaveEffect bool }
 
 func (t *tries) add(err error) {
 	t.mayHaveEffect = t.mayHaveEffect || errors.Is(err, core.ErrIndefinite)
 }
 
-// failure returns the error of the request, given the error of its last try. Only a permanent refusal settles the
-// earlier tries: a gate that is busy, stands by or cannot be reached says nothing about them.
+// failure returns the error of the request, given the error of its last attempt. Only a permanent refusal proves that
+// the earlier attempts had no effect: a gate that is busy, is a standby or cannot be reached says nothing about them.
 func (t *tries) failure(last error) error {
 	var call *rpc.CallError
 	if !t.mayHaveEffect || rpc.IsPermanent(last) || !errors.As(last, &call) {
@@ -174,8 +174,8 @@ func (c *Client) Status(ctx context.Context, job string) (protocol.JobStatus, er
 	return status, nil
 }
 
-// List returns the newest jobs that the client may see, at most limit; 0 for as many as a gate lists. It asks like
-// Status.
+// List returns the newest jobs that the client may see. It returns at most limit jobs; 0 means the gate's maximum. Like
+// Status, it does not retry.
 func (c *Client) List(ctx context.Context, limit uint32) (protocol.JobList, error) {
 	list, err := call[protocol.JobList](ctx, c, protocol.MethodList, &protocol.ListRequest{Limit: limit})
 	if err != nil {
@@ -212,9 +212,9 @@ func (c *Client) KeptFile(ctx context.Context, job string) (file []byte, err err
 }
 
 // Cancel asks the gate to cancel a job, and retries until it is known whether the gate will. It is idempotent. The
-// error is the gate's refusal (rpc.NotFound, rpc.Invalid), or the error of the last try when Config.SubmitTries is
+// error is the gate's refusal (rpc.NotFound, rpc.Invalid), or the error of the last attempt when Config.SubmitTries is
 // reached or ctx ends: then it is not known whether the job will be cancelled. It matches core.ErrIndefinite if the
-// gate may have accepted any of the tries.
+// gate may have accepted any of the attempts.
 func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cancelling, error) {
 	var answer protocol.Cancelling
 	cancel := protocol.Cancel{Job: job, Reason: reason}
@@ -234,9 +234,10 @@ func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cance
 	return answer, nil
 }
 
-// Change asks the gate to change the load of a running job, and retries like Cancel; it is made at most once. Without a
-// Key, it chooses one. The error is the gate's refusal (rpc.NotFound, rpc.Invalid, rpc.Conflict, rpc.NotPermitted),
-// or the error of the last try. It matches core.ErrIndefinite if the change may still take effect.
+// Change asks the gate to change the load of a running job, and retries like Cancel. The change is applied at most
+// once. If change.Key is not set, Change chooses a key. The error is the gate's refusal (rpc.NotFound, rpc.Invalid,
+// rpc.Conflict, rpc.NotPermitted), or the error of the last attempt. It matches core.ErrIndefinite if the change may
+// still take effect.
 func (c *Client) Change(ctx context.Context, change protocol.Change) (protocol.Changed, error) {
 	var answer protocol.Changed
 	if change.Key == 0 {
@@ -278,7 +279,7 @@ func (c *Client) AttachWith(job string, after uint64, begin func(*Session)) *Ses
 	return c.open(&Session{job: job, last: after}, begin)
 }
 
-// open starts a session, unless its job has one.
+// open starts a session, unless its job already has a session.
 func (c *Client) open(s *Session, begin func(*Session)) *Session {
 	session, isNew := c.register(s)
 	if begin != nil {
@@ -291,7 +292,8 @@ func (c *Client) open(s *Session, begin func(*Session)) *Session {
 	return session
 }
 
-// register adds a session, unless its job has one, or the client is leaving. It returns the job's session.
+// register adds a session, unless its job already has a session or the client is shutting down. It returns the job's
+// session.
 func (c *Client) register(s *Session) (session *Session, isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

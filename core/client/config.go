@@ -17,22 +17,22 @@ type Config struct {
 	CancelUnattended time.Duration
 
 	CallTimeout time.Duration // for one response of the gate: 10 ms to 1 min
-	SubmitTries int           // maximum tries of a submission or cancellation: 1 to 1,000
+	SubmitTries int           // maximum attempts of a submission or cancellation: 1 to 1,000
 	RetryMost   time.Duration // maximum wait before a retry: 1 ms to 1 min
 	Silence     time.Duration // time without a push until a session resubscribes: 100 ms to 10 min
 	// GateTimeout is how long a session goes without a response or a push from the gate before it ends with
 	// ErrGateGone: 1 s to 24 h; 0: it never does.
 	GateTimeout time.Duration
 	Queue       int // window pushes waiting for one subscription's callback: 2 to 65,536
-	// Windows is how many windows of a job have their counts kept: 64 to 1,000,000. With fewer than twice the
-	// windows of the job's maximum age, late revisions of the oldest do not count.
+	// Windows is how many windows of a job have their counts kept: 64 to 1,000,000. It should be at least twice the
+	// number of windows that the gate may still revise; otherwise late revisions of the oldest windows do not count.
 	Windows int
 	// StopWithin is how long a client that is shut down waits for callbacks to receive the queued pushes: 0
 	// (not at all) to 10 min.
 	StopWithin time.Duration
 }
 
-// The minimums of these settings, which rare branches use, too.
+// These are the minimum values of Config.Queue and Config.Silence. Rare branches use them, too.
 const (
 	minQueue   = 2
 	minSilence = 100 * time.Millisecond

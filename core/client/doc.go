@@ -24,9 +24,9 @@
 //	subscription/JOB/NAME  calls one subscription's callbacks
 //	leave                  ends the sessions when the node is shut down, and waits for the callbacks
 //
-// Guaranteed: no push arrives twice or out of order, and none is missing without a gap that announces it; status
-// and results are never dropped. A window is a whole value that replaces an older revision, so a consumer that
-// missed some can continue. Not guaranteed: that a job outlives its gate. When a restarted gate does not know the
-// job, Wait returns ErrNotFinished; when none responds for Config.GateTimeout, ErrGateGone. With either it returns
-// what was reported of the job until then.
+// Guaranteed: no push arrives twice or out of order, and none is missing without a gap that announces it; status and
+// results are never dropped. A window is a whole value that replaces an earlier revision, so a consumer that missed
+// some can continue. Not guaranteed: that a job outlives its gate. When a restarted gate does not know the job, Wait
+// returns ErrNotFinished; when no gate responds for Config.GateTimeout, it returns ErrGateGone. With either error it
+// also returns what was reported of the job until then.
 package client

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// measured returns a push of one window in which requests took 10 ms each, and the status after it.
+// measuredBy returns a push with one window, in which a datacenter's requests took 10 ms each, and the job's status
+// after that window.
 func measuredBy(number uint64, k int64, datacenter string, requests, total uint64) protocol.Push {
 	part := stats.Part{Datacenter: datacenter, Workflow: "wf", Streams: 1, Entries: 1}
 	for range requests {
@@ -35,7 +36,7 @@ func TestASessionEndsWhenItsGateIsGoneAndReturnsWhatItHas(t *testing.T) {
 		var silentSince core.Instant
 		play(r, func(s *stage) {
 			s.push(measuredBy(1, 1, "a", 3, 3), measuredBy(2, 2, "a", 4, 7), measuredBy(3, 3, "b", 2, 9))
-			s.sleep(time.Minute) // it answers, and has nothing to push
+			s.sleep(time.Minute) // the gate responds, and has nothing to push
 			silentSince = s.env.Now()
 			s.world.Partition([]string{"g"}, []string{"c"})
 		}, func(s *stage, env core.Env) {
@@ -61,8 +62,8 @@ func TestASessionEndsWhenItsGateIsGoneAndReturnsWhatItHas(t *testing.T) {
 	})
 }
 
-// A process that was suspended for longer than GateTimeout has heard nothing, but its gate is not gone.
-func TestTimeInWhichTheClientStoodStillDoesNotCount(t *testing.T) {
+// A process that was suspended for longer than GateTimeout has received nothing, but its gate is not gone.
+func TestTimeInWhichTheClientWasSuspendedDoesNotCount(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.push(measuredBy(1, 1, "a", 3, 3))
@@ -93,7 +94,7 @@ func TestAGateThatIsBusyIsNotGone(t *testing.T) {
 	})
 }
 
-// No gate answers at the address.
+// No gate responds at the address.
 func TestASessionWhoseGateNeverAnsweredEnds(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(*stage) {}, func(s *stage, env core.Env) {
@@ -151,7 +152,7 @@ func TestWindowsInResultSoFarCountOnceHoweverOldTheyAre(t *testing.T) {
 		m.take([]stats.Window{windowOf(k, 1), windowOf(k, 2)})
 		total += windowOf(k, 2).Parts[0].Tally.Counts.OK
 	}
-	m.take([]stats.Window{windowOf(10, 3)}) // its second revision is summed
+	m.take([]stats.Window{windowOf(10, 3)}) // the second revision of this window is already summed
 	late := windowOf(5, 1)
 	m.take([]stats.Window{late})
 	total += late.Parts[0].Tally.Counts.OK

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// StatusWithIncident is Status with the job's incident record. The gate
-// also responds while it cannot write its ledger, so a restart may undo what this status says.
+// StatusWithIncident is like Status, but adds the job's incident record, which lists the outages during the job. The
+// gate also responds while it cannot write its ledger, so a restart may undo what this status says.
 func (c *Client) StatusWithIncident(ctx context.Context, job string) (protocol.JobStatus, error) {
 	request := &protocol.StatusRequest{Job: job, Incident: true, Interim: measured.WantsInterim(ctx)}
 	status, err := call[protocol.JobStatus](ctx, c, protocol.MethodStatus, request)

@@ -8,16 +8,17 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// interim adds up the windows of a job by datacenter and workflow, for ResultSoFar. A window may still be
-// replaced by a later revision as long as it is recent; older ones are summed.
+// interim adds up the windows of a job by datacenter and workflow, for ResultSoFar. Recent windows are kept
+// individually, because a later revision may still replace them. Earlier windows are summed.
 type interim struct {
 	recent []stats.Window // the newest revision of each recent window, ascending
 	parts  int            // number of parts in recent
 	summed []stats.Part   // ascending by datacenter, then workflow
-	before int64          // every window before this one is summed
+	before int64          // every window with a lower index is summed
 }
 
-// The bounds of interim.recent. A gate changes a window for 5 s by default; a part takes about 2 KB.
+// These constants bound interim.recent. By default a gate may revise a window for 5 s; a part of a window takes about 2
+// KB.
 const (
 	maxRecentWindows = 256
 	maxRecentParts   = 4096
@@ -35,8 +36,8 @@ func (m *interim) take(windows []stats.Window) {
 			m.recent[at] = w
 		case known:
 		case w.K < m.before && w.Revision > 1:
-			// An earlier revision is already summed: what this one adds is missing here, but counted in
-			// Status.Totals.
+			// An earlier revision of the window is already summed. What the new revision adds is missing here, but
+			// counted in Status.Totals.
 		case w.K < m.before:
 			m.sum(w)
 		default:

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/role"
 )
 
-// leave is the task that waits for the shutdown request, and then for the callbacks.
+// leave is the task that waits for the shutdown request, and then for the callbacks to finish.
 func (c *Client) leave() {
 	_ = c.env.Sleep(c.env.Context(), core.Forever)
 	defer c.stop()

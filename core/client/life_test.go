@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-func TestACancellationIsAskedUntilItIsAnswered(t *testing.T) {
+func TestACancellationIsRepeatedUntilTheGateResponds(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(*stage) {}, func(s *stage, env core.Env) {
 			s.lost, s.state = 2, protocol.JobRunning
@@ -57,7 +57,7 @@ func TestACancellationThatIsNeverAnsweredEnds(t *testing.T) {
 	})
 }
 
-// Pushes before the number at which a session starts are neither in its accounting nor missing.
+// Pushes before the number at which a session starts are not counted, and are not reported as missing.
 func TestAttachStartsAfterTheGivenPush(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		var handed []uint64
@@ -119,8 +119,9 @@ func TestASessionThatCannotStartSaysWhy(t *testing.T) {
 	}
 }
 
-// A session learns its gate's boot id from the first answer. An answer of another boot means that the job is gone.
-func TestASessionOfAnothersJobLearnsItsGate(t *testing.T) {
+// A session learns its gate's boot id from the first response. A response with another boot id means that the gate has
+// restarted and the job is gone.
+func TestAnAttachedSessionLearnsTheBootIDOfItsGate(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
 			require.Equal(r, uint64(1), s.push(status(1)))
@@ -133,9 +134,9 @@ func TestASessionOfAnothersJobLearnsItsGate(t *testing.T) {
 	})
 }
 
-// stopWhileHanding stops a client while one push is in a callback of the given duration and two more wait. It
-// returns how many the callback completed, and the error of the session's Wait.
-func stopWhileHanding(r *check.Run, within, takes time.Duration) (handed int, waited error) {
+// stopDuringCallback stops a client while one push is in a callback of the given duration and two more wait. It returns
+// how many pushes the callback completed, and the error of the session's Wait.
+func stopDuringCallback(r *check.Run, within, takes time.Duration) (handed int, waited error) {
 	w := r.World(sim.Config{})
 	g := w.AddNode("g", func(core.Env) {})
 	c := w.AddNode("c", func(env core.Env) {
@@ -176,9 +177,9 @@ func stopWhileHanding(r *check.Run, within, takes time.Duration) (handed int, wa
 	return handed, waited
 }
 
-func TestWhatIsQueuedIsHandedOverBeforeAClientStops(t *testing.T) {
+func TestQueuedPushesAreDeliveredBeforeAClientStops(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
-		handed, waited := stopWhileHanding(r, 30*time.Second, 5*time.Second)
+		handed, waited := stopDuringCallback(r, 30*time.Second, 5*time.Second)
 		require.Equal(r, 3, handed)
 		require.ErrorIs(r, waited, ErrStopped)
 	})
@@ -186,15 +187,15 @@ func TestWhatIsQueuedIsHandedOverBeforeAClientStops(t *testing.T) {
 
 func TestAClientStopsWithinItsBound(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
-		handed, waited := stopWhileHanding(r, 7*time.Second, 5*time.Second)
+		handed, waited := stopDuringCallback(r, 7*time.Second, 5*time.Second)
 		require.Equal(r, 2, handed, "the one that was under way may end")
 		require.ErrorIs(r, waited, ErrStopped)
-		handed, _ = stopWhileHanding(r, 0, 5*time.Second)
+		handed, _ = stopDuringCallback(r, 0, 5*time.Second)
 		require.LessOrEqual(r, handed, 1)
 	})
 }
 
-// A job that has ended sends everything at once, which may be before its client has added a subscription.
+// The gate sends all pushes of an ended job at once, possibly before the client has added a subscription.
 func TestASubscriptionThatBeginsWithItsSessionMissesNothing(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		with := check.Draw(r, "it begins with the session", true, false)
@@ -228,8 +229,9 @@ func TestASubscriptionThatBeginsWithItsSessionMissesNothing(t *testing.T) {
 	})
 }
 
-// The ledger of a gate was restored from a copy: it numbers other pushes like those that the client has.
-func TestASessionFollowsAGateThatHasGoneBack(t *testing.T) {
+// The ledger of a gate was restored from a backup, so the gate gives new pushes numbers that the client has already
+// seen.
+func TestASessionFollowsAGateRestoredFromABackup(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.push(window(1), window(2), window(3), window(4))
@@ -244,7 +246,7 @@ func TestASessionFollowsAGateThatHasGoneBack(t *testing.T) {
 	})
 }
 
-// In a rolling restart each gate may refuse for a moment, and others answer in between.
+// In a rolling restart each gate may refuse for a moment, and other gates respond in between.
 func TestOnlyRefusalsInARowAreCounted(t *testing.T) {
 	var refused refusals
 	wrapped := fmt.Errorf("gate: %w", core.ErrRefused)

@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// playExact plays the scripts once, in a World in which no task is delayed. The client takes the given rare branches.
+// playExact runs the scripts once, in a World in which no task is delayed. The client takes the given rare branches.
 func playExact(t *testing.T, gate func(s *stage), user func(s *stage, env core.Env), rare ...string) {
 	t.Helper()
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
@@ -152,7 +152,7 @@ func TestAClosedSessionLeavesNothingBehind(t *testing.T) {
 	})
 }
 
-func TestASessionWarnsOfAGateThatHasGoneBackAndSubscribesAtOnce(t *testing.T) {
+func TestASessionWarnsOfARestoredGateAndSubscribesAtOnce(t *testing.T) {
 	playExact(t, func(s *stage) {
 		s.push(status(1), status(2))
 		s.last = 1
@@ -202,7 +202,7 @@ func TestAKeptFileIsReadInParts(t *testing.T) {
 	})
 }
 
-// refusingEnv has endpoints whose peers refuse their certificates.
+// refusingEnv is an Env whose endpoints behave as if every peer refused their certificate.
 type refusingEnv struct{ core.Env }
 
 type refusedEndpoint struct{ core.Endpoint }
@@ -284,7 +284,7 @@ func TestARevisionWithMorePartsCountsTowardsTheBoundOfRecentWindows(t *testing.T
 func TestEachEndOfASessionIsNoted(t *testing.T) {
 	for name, c := range map[string]struct {
 		happen func(s *stage)
-		want   []int // The numbers of the facts GateGone, Unfollowed and NotFinished.
+		want   []int // How often GateGone, Unfollowed and NotFinished are noted.
 		after  time.Duration
 	}{
 		"the gate is gone": {func(s *stage) {
@@ -320,14 +320,14 @@ func TestAClientThatStopsGivesUpACallbackThatIsStuck(t *testing.T) {
 	})
 }
 
-// Invariants compare it with the digest that the gate notes.
+// Invariants compare the client's digest of a push with the digest that the gate notes.
 func TestTheDigestOfAPushIsFNV1a(t *testing.T) {
 	push, hash := window(7), fnv.New64a()
 	_, _ = hash.Write(wire.Marshal(&push))
 	require.Equal(t, hash.Sum64(), digest(&push))
 }
 
-func TestBooksThatWereReturnedKeepTheirGapsAndResults(t *testing.T) {
+func TestReturnedBooksKeepTheirGapsAndResults(t *testing.T) {
 	books := newTotals(64, 1)
 	for n := range uint64(maxGapsKept + 1) {
 		books.gap(n, n)

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/transport/transporttest"
 )
 
-// looped is a real environment with an endpoint in memory.
+// looped is a real Env whose endpoint is an in-memory loopback.
 type looped struct {
 	core.Env
 	endpoint core.Endpoint

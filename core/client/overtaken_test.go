@@ -12,8 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// Otherwise the gate would send the new session nothing before push 8, until that subscribes again after a silence.
-func TestTheLastSubscriptionIsThatOfTheOpenSession(t *testing.T) {
+// A late subscribe call of a closed session must not be the last one that the gate sees. Otherwise the gate would send
+// the new session nothing before push 8, until that session subscribes again after a silence.
+func TestTheOpenSessionSubscribesLast(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
 		(&stage{last: 7}).play(r, sim.Config{Stalls: sim.Quiet()}, idle, func(s *stage, env core.Env) {
 			silent, err := env.Listen("tcp", "c:9")

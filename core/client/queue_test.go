@@ -55,12 +55,12 @@ func TestAClosedQueueTakesNothingAndIsEmptied(t *testing.T) {
 	require.True(t, closed)
 }
 
-// Whatever is pushed and however slowly it is taken: the queue is bounded, status and results all arrive in order,
-// and every number arrives or is in a gap.
+// Whatever is pushed and however slowly it is taken, the queue stays bounded, status and results all arrive in order,
+// and every push number arrives or is covered by a gap.
 func TestAQueueIsBoundedAndDropsOnlyWindows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q := queue{bound: rapid.IntRange(2, 4).Draw(t, "bound")}
-		var words, received []uint64 // numbers of pushes without windows: put, and taken
+		var words, received []uint64 // numbers of the pushes without windows that were put, and that were taken
 		number, seen, gaps := uint64(0), uint64(0), 0
 		all, mine := map[int64]uint64{}, map[int64]uint64{}
 		take := func() {

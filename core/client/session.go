@@ -25,25 +25,28 @@ type Session struct {
 	signal   core.Signal // wakes the task that runs subscribeLoop
 	ended    *core.Latch // opens when the first result arrives, or when no result can arrive any more
 
-	mu            sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
-	last          uint64     // number of the last push that was taken
-	lastMessage   core.Instant
-	statusAt      core.Instant // when the newest status arrived
-	failedAt      core.Instant // when a call last got no response
-	totals        Books
-	interim       interim
-	err           error // why there will be no result
-	refusal       error // why the gate refused the last call
-	closed        bool
-	overtaken     bool // a closed session of the job may have moved the gate's subscription since the last call
+	mu          sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	last        uint64     // number of the last push that was taken
+	lastMessage core.Instant
+	statusAt    core.Instant // when the newest status arrived
+	failedAt    core.Instant // when a call last got no response
+	totals      Books
+	interim     interim
+	err         error // why there will be no result
+	refusal     error // why the gate refused the last call
+	closed      bool
+	// Overtaken means that a late call of an earlier, closed session of the job may have moved the gate's position in
+	// the pushes since this session last subscribed.
+	overtaken     bool
 	subscriptions []*Subscription
 }
 
 // Job returns the job's id.
 func (s *Session) Job() string { return s.job }
 
-// Wait returns the newest revision of the job's result once there is one. The error is why ctx ended, ErrNotFinished,
-// ErrGateGone, ErrStopped or the gate's refusal; with one of the last four the result comes from ResultSoFar.
+// Wait returns the newest revision of the job's result once there is a result. The error is why ctx ended,
+// ErrNotFinished, ErrGateGone, ErrStopped or the gate's refusal. Unless ctx has ended, an error comes with the result
+// of ResultSoFar.
 func (s *Session) Wait(ctx context.Context) (protocol.JobResult, error) {
 	if err := s.ended.Wait(ctx, core.Forever); err != nil {
 		return protocol.JobResult{}, err
@@ -103,8 +106,8 @@ func (s *Session) Close() {
 	s.signal.Notify()
 }
 
-// take takes pushes in the order of their numbers, each once, and returns the number of the last one taken. It
-// stops at a push after missing ones that no gap announces: the gate sends that push again.
+// take accepts pushes in the order of their numbers, each once, and returns the number of the last accepted push. It
+// stops at a push if earlier pushes are missing and no gap announces that. The gate then sends that push again.
 func (s *Session) take(pushes []protocol.Push) (through uint64) {
 	s.mu.Lock()
 	s.lastMessage = s.client.env.Now()
@@ -154,7 +157,7 @@ func (s *Session) take(pushes []protocol.Push) (through uint64) {
 	return through
 }
 
-// firstOf returns the first number that a push covers: its own, unless it announces a gap.
+// firstOf returns the first push number that p covers. That is p's own number, unless p announces a gap.
 func firstOf(p *protocol.Push) uint64 {
 	if p.Gap != nil {
 		return p.Gap.From
@@ -162,9 +165,9 @@ func firstOf(p *protocol.Push) uint64 {
 	return p.Number
 }
 
-// subscribeLoop subscribes, and again whenever the gate has been silent for too long; that does not change a
-// subscription that still exists. After the result it does so less often, to receive revisions, until the gate has
-// forgotten the job. It returns when the gate does not know the job or no longer responds.
+// subscribeLoop subscribes to the job's pushes, and subscribes again whenever the gate has been silent for too long.
+// Repeating a subscription that still exists has no effect. After the job's result, the loop continues less often, to
+// receive revisions. It returns when the gate does not know the job or has stopped responding.
 func (s *Session) subscribeLoop() {
 	c := s.client
 	var waited unanswered
@@ -240,9 +243,9 @@ func isAnswer(err error) bool {
 	return errors.As(err, &answer) && answer.Code != rpc.StandBy
 }
 
-// confirmed checks which gate has responded. A session of a job that was submitted elsewhere learns its gate's boot
-// id from the first response. It fails if the gate has not reached push number after yet: the session would ignore
-// the pushes up to that number as known.
+// confirmed checks which gate has responded. A session of a job that was submitted elsewhere learns its gate's boot id
+// from the first response. It fails if the gate's last push number is less than after, because the session would ignore
+// the pushes up to that number as duplicates.
 func (s *Session) confirmed(answer protocol.Subscribed, after uint64) error {
 	s.mu.Lock()
 	s.lastMessage = s.client.env.Now()
@@ -285,7 +288,7 @@ func (s *Session) subscribeAgain() {
 	s.signal.Notify()
 }
 
-// position returns what the next subscription asks for.
+// position returns the push number after which the next subscription starts, and the state of the session.
 func (s *Session) position() (after uint64, ended, closed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -293,8 +296,8 @@ func (s *Session) position() (after uint64, ended, closed bool) {
 	return s.last, s.totals.Final != nil, s.closed
 }
 
-// awaitSilence returns when nothing was received from the gate for that long, or the session is closed or
-// overtaken.
+// awaitSilence returns when nothing was received from the gate for the given duration, or when s.closed or s.overtaken
+// is set.
 func (s *Session) awaitSilence(silence time.Duration) {
 	since := s.client.env.Now()
 	for s.client.ctx.Err() == nil {
@@ -326,7 +329,7 @@ func (s *Session) fail(err error) {
 	s.ended.Open()
 }
 
-// leave ends the session because its client stops.
+// leave ends the session because its client is shutting down.
 func (s *Session) leave() {
 	s.mu.Lock()
 	s.closed = true

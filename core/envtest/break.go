@@ -10,7 +10,7 @@ import (
 func breakChecks() []check {
 	return []check{
 		{name: "BrokenConnectionLosesATail", needs: []Ability{CanCut}, script: lostTail},
-		{name: "StalledConnectionLosesNothing", needs: []Ability{CanStall}, script: stalledKeeps},
+		{name: "StalledConnectionLosesNothing", needs: []Ability{CanStall}, script: stalledConnectionKeepsMessages},
 		{name: "CrashedPeerBecomesUnreachable", needs: []Ability{CanCrash}, script: crashedPeer},
 	}
 }
@@ -51,7 +51,7 @@ func lostTail(k *kit) []Node {
 // sendOnce sends until the message may have arrived: it repeats a send only after a definite error.
 func (k *kit) sendOnce(env core.Env, e core.Endpoint, to core.Address, m core.Message) (indefinite int) {
 	k.Helper()
-	for range 100_000 { // a message on a slow link may take a minute, and those behind it wait
+	for range 100_000 { // a message on a slow link may take a minute, and later messages wait behind it
 		err := e.Send(background(), to, m)
 		if err == nil {
 			return 0
@@ -91,7 +91,7 @@ func (k *kit) receiveTails(e core.Endpoint, end int, gaps *[core.ClassCount]int)
 		from, m, err := e.Recv(background())
 		k.mustBe(err, nil, "recv")
 		n := k.number(m)
-		again := n == end && next[m.Class] > end // only the end is sent repeatedly
+		again := n == end && next[m.Class] > end // only the end message is sent repeatedly
 		k.must(n >= next[m.Class] || again, "%v %d came after %d", m.Class, n, next[m.Class]-1)
 		if n > next[m.Class] {
 			gaps[m.Class]++
@@ -102,12 +102,13 @@ func (k *kit) receiveTails(e core.Endpoint, end int, gaps *[core.ClassCount]int)
 			complete = complete && next[class] > end
 		}
 		if complete {
-			_ = e.Send(background(), from, core.Message{}) // if it is lost with the connection, the end is sent again
+			// If this response is lost, the peer sends the end message again.
+			_ = e.Send(background(), from, core.Message{})
 		}
 	}
 }
 
-func stalledKeeps(k *kit) []Node {
+func stalledConnectionKeepsMessages(k *kit) []Node {
 	const each = 50
 	return k.twoNodes(
 		func(env core.Env, e core.Endpoint, b core.Address) {
@@ -128,7 +129,7 @@ func stalledKeeps(k *kit) []Node {
 		})
 }
 
-// crashedPeer: messages to a crashed node may be lost at first, but sends must fail eventually.
+// crashedPeer checks that sends to a crashed node fail eventually. The first messages may be lost silently.
 func crashedPeer(k *kit) []Node {
 	return k.twoNodes(
 		func(env core.Env, e core.Endpoint, b core.Address) {

@@ -10,16 +10,16 @@ import (
 
 func clockChecks() []check {
 	return []check{
-		{name: "SteadyTimeNeverFalls", script: steadyTimeNeverFalls},
-		{name: "WallTimeIsUTCWithoutMonotonicPart", script: wallTimeIsPlain},
-		{name: "WallTimeMayFallAndSteadyTimeContinues", needs: []Ability{CanJumpWall}, script: wallTimeMayFall},
+		{name: "SteadyTimeNeverFalls", script: monotonicTimeNeverDecreases},
+		{name: "WallTimeIsUTCWithoutMonotonicPart", script: wallTimeHasNoMonotonicReading},
+		{name: "WallTimeMayFallAndSteadyTimeContinues", needs: []Ability{CanJumpWall}, script: wallTimeMayJumpBack},
 		{name: "SleepLastsAsLongAsItSays", script: sleepLasts},
 		{name: "SleepEndsWithItsContext", script: sleepEndsWithContext},
 		{name: "EndedContextBeatsSleeping", script: endedContextBeatsSleeping},
 	}
 }
 
-func steadyTimeNeverFalls(k *kit) []Node {
+func monotonicTimeNeverDecreases(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		group := core.NewGroup(env, background())
 		for _, name := range []string{"x", "y", "z"} {
@@ -39,7 +39,7 @@ func steadyTimeNeverFalls(k *kit) []Node {
 	})
 }
 
-func wallTimeIsPlain(k *kit) []Node {
+func wallTimeHasNoMonotonicReading(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		wall := env.Wall()
 		k.must(wall.Location() == time.UTC, "location is %v", wall.Location())
@@ -47,7 +47,7 @@ func wallTimeIsPlain(k *kit) []Node {
 	})
 }
 
-func wallTimeMayFall(k *kit) []Node {
+func wallTimeMayJumpBack(k *kit) []Node {
 	return []Node{
 		{Name: "a", Body: func(env core.Env) {
 			wall, steady := env.Wall(), env.Now()

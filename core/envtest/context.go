@@ -14,7 +14,7 @@ func contextChecks() []check {
 		{name: "ChildOfAnEndedContextIsEnded", script: childOfEnded},
 		{name: "TimeoutEndsWithDeadlineExceeded", script: timeoutEnds},
 		{name: "FirstEndOfAContextCounts", script: firstEndCounts},
-		{name: "CauseOfAForeignContextIsReturned", script: foreignCause},
+		{name: "CauseOfAForeignContextIsReturned", script: foreignContextKeepsItsCause},
 		{name: "NodeContextEndsWhenTheNodeIsStopped", needs: []Ability{CanStop}, script: stopEndsContext},
 	}
 }
@@ -106,7 +106,7 @@ func firstEndCounts(k *kit) []Node {
 
 var errForeign = errors.New("foreign cause")
 
-func foreignCause(k *kit) []Node {
+func foreignContextKeepsItsCause(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		ctx, cancel := context.WithCancelCause(background()) //simvet:allow a foreign context is tested
 		var slept, waited error

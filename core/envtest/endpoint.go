@@ -14,8 +14,8 @@ func endpointChecks() []check {
 		{name: "CloseUnblocksRecv", script: closeUnblocks},
 		{name: "ClosedEndpointRefuses", script: closedRefuses},
 		{name: "RecvEndsWithItsContext", script: recvEndsWithContext},
-		{name: "MessageWinsOverEndedContext", script: messageWins},
-		{name: "NobodyThereIsADefiniteError", script: nobodyThere},
+		{name: "MessageWinsOverEndedContext", script: queuedMessageBeatsEndedContext},
+		{name: "NobodyThereIsADefiniteError", script: sendWithoutListenerFails},
 		{name: "EndedContextSendsNothing", script: endedContextSends},
 		{name: "SendThatWaitsEndsWithItsContext", needs: []Ability{CanStall}, script: sendEndsWithContext},
 	}
@@ -95,7 +95,7 @@ func (k *kit) echo(env core.Env, e core.Endpoint) {
 	k.mustBe(e.Send(background(), from, m), nil, "echo: send")
 }
 
-func messageWins(k *kit) []Node {
+func queuedMessageBeatsEndedContext(k *kit) []Node {
 	return k.twoNodes(
 		func(env core.Env, e core.Endpoint, b core.Address) {
 			for range 2 {
@@ -123,7 +123,7 @@ func messageWins(k *kit) []Node {
 		})
 }
 
-func nobodyThere(k *kit) []Node {
+func sendWithoutListenerFails(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		endpoint, gone := k.listen(env), k.listen(env)
 		k.mustBe(gone.Close(), nil, "close")

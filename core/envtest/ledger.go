@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 )
 
-// CheckLedger checks what every ledger promises. open opens an empty ledger at the first call, and the same one again,
-// as a new process would, at each further call.
+// CheckLedger checks what every ledger promises. The first call of open must return an empty ledger. Each further call
+// must reopen that ledger, as a new process would.
 func CheckLedger(open func() (ledger.Ledger, error)) error {
 	for _, check := range []struct {
 		name string
@@ -146,7 +146,7 @@ func (c *ledgerChecks) stops() error {
 	return nil
 }
 
-// large commits more records, and a larger one, than some databases take at once.
+// large commits more records, and a larger record, than some databases accept in one transaction.
 func (c *ledgerChecks) large() error {
 	l, token, err := c.claim()
 	if err != nil {

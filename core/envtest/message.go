@@ -17,7 +17,8 @@ func messageChecks() []check {
 	}
 }
 
-// answerToFrom: b never learns an address of a, so it can respond only over the connection that a opened.
+// answerToFrom checks that a node can respond to the sender of a message. Node b never learns an address of a, so it
+// can respond only over the connection that a opened.
 func answerToFrom(k *kit) []Node {
 	return k.twoNodes(
 		func(env core.Env, e core.Endpoint, b core.Address) {

@@ -32,7 +32,7 @@ func (k *kit) fill(e core.Endpoint, to core.Address) int {
 	return 0
 }
 
-// fullQueue: accepted messages must arrive, refused ones must not.
+// fullQueue checks that, with a full queue, accepted messages arrive and refused messages do not.
 func fullQueue(k *kit) []Node {
 	filled := new(sharedLatch)
 	var queued int
@@ -62,7 +62,7 @@ func fullQueue(k *kit) []Node {
 		})
 }
 
-// criticalFirst: when all queues are full of Low messages, a Critical one must overtake some of them.
+// criticalFirst checks that a Critical message overtakes some Low messages when all queues are full of them.
 func criticalFirst(k *kit) []Node {
 	filled := new(sharedLatch)
 	var queued int

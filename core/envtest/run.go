@@ -8,7 +8,7 @@ import (
 
 // check is one clause of the contract.
 type check struct {
-	name   string // the claim
+	name   string // the claim that the check verifies
 	needs  []Ability
 	script func(k *kit) []Node
 }

@@ -16,7 +16,7 @@ func senderChecks() []check {
 }
 
 // sameName returns a script with two nodes of the name "twin", and a server. The bodies begin after the server has
-// responded first to the older and then the newer node of that name. The server's body receives the senders of their
+// responded to the first twin and then to the second twin. The server's body receives the sender addresses of their
 // first messages.
 func (k *kit) sameName(
 	server func(env core.Env, e core.Endpoint, older, newer core.Address),
@@ -108,8 +108,8 @@ func nameLeadsToNewest(k *kit) []Node {
 		})
 }
 
-// senderSurvivesReconnect: a node that reconnects keeps its sender address, and does not become the newest node of
-// its name.
+// senderSurvivesReconnect checks that a node that reconnects keeps its sender address, and does not become the newest
+// node of its name.
 func senderSurvivesReconnect(k *kit) []Node {
 	reconnected := new(sharedLatch)
 	return k.sameName(
@@ -147,7 +147,7 @@ func (k *kit) request(env core.Env, e core.Endpoint, to core.Address, question s
 	k.must(false, "%q was never answered", question)
 }
 
-// senderGone: messages for a node that has ended must not reach another node of the same name.
+// senderGone checks that messages for a node that has ended do not reach another node of the same name.
 func senderGone(k *kit) []Node {
 	return k.sameName(
 		func(env core.Env, e core.Endpoint, older, _ core.Address) {

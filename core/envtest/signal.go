@@ -9,7 +9,7 @@ import (
 
 func signalChecks() []check {
 	return []check{
-		{name: "SignalRemembersOneNotification", script: remembersOne},
+		{name: "SignalRemembersOneNotification", script: remembersOneNotification},
 		{name: "WaitElapses", script: waitElapses},
 		{name: "NotificationWinsOverEndedContextAndElapsedTime", script: notificationWins},
 		{name: "WaitEndsWithItsContext", script: waitEndsWithContext},
@@ -18,7 +18,7 @@ func signalChecks() []check {
 	}
 }
 
-func remembersOne(k *kit) []Node {
+func remembersOneNotification(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		signal := env.NewSignal()
 		k.mustBe(signal.Wait(background(), 0), core.ErrElapsed, "a look at a new signal")

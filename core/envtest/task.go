@@ -14,11 +14,11 @@ func taskChecks() []check {
 	return []check{
 		{name: "LockExcludes", script: lockExcludes},
 		{name: "CancelDoesNotEndALockWait", script: cancelWhileLocking},
-		{name: "RandServesAllTasks", script: randServesAll},
+		{name: "RandServesAllTasks", script: randIsSafeForAllTasks},
 		{name: "RareIsOneAnswerARun", script: rareIsOneAnswer},
 		{name: "TasksStartTasks", script: tasksStartTasks},
 		{name: "TasksDieWithTheirNode", needs: []Ability{CanCrash}, script: tasksDie},
-		{name: "DeadTasksDoNothingVisible", needs: []Ability{CanCrash}, script: deadDoNothing},
+		{name: "DeadTasksDoNothingVisible", needs: []Ability{CanCrash}, script: crashedTasksHaveNoEffect},
 		{name: "StoppedNodesTasksEndInBoundedTime", needs: []Ability{CanStop}, script: stoppedTasksEnd},
 	}
 }
@@ -49,8 +49,8 @@ func lockExcludes(k *kit) []Node {
 	})
 }
 
-// cancelWhileLocking: locks are held only briefly, so waiting for one has no context and cannot be cancelled. A
-// wait while holding the lock can.
+// cancelWhileLocking cancels a context while tasks compete for a lock. Waiting for a lock has no context and cannot be
+// cancelled, because locks are held only briefly. A task that waits while it holds the lock can be cancelled.
 func cancelWhileLocking(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		ctx, cancel := env.WithCancel(env.Context())
@@ -73,7 +73,7 @@ func cancelWhileLocking(k *kit) []Node {
 	})
 }
 
-func randServesAll(k *kit) []Node {
+func randIsSafeForAllTasks(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		const draws = 200
 		seen := make([][]uint64, 3)
@@ -100,7 +100,7 @@ func randServesAll(k *kit) []Node {
 	})
 }
 
-// rareIsOneAnswer: Rare returns the same result for all nodes and tasks, at every call.
+// rareIsOneAnswer checks that Rare returns the same result for all nodes and tasks, at every call.
 func rareIsOneAnswer(k *kit) []Node {
 	points := []string{"p/1", "p/2", "p/3", "p/4", "p/5", "p/6"}
 	query := func(env core.Env) (answers []bool) {
@@ -154,7 +154,7 @@ func tasksStartTasks(k *kit) []Node {
 type watchedTasks struct {
 	started, ended, continued atomic.Int64
 	all                       int64
-	ready                     sharedLatch // all have started
+	ready                     sharedLatch // opens when all tasks have started
 }
 
 // watch starts a task that waits. It is counted in ended when its deferred calls run, and also in continued if its
@@ -214,7 +214,7 @@ func tasksDie(k *kit) []Node {
 	}
 }
 
-func deadDoNothing(k *kit) []Node {
+func crashedTasksHaveNoEffect(k *kit) []Node {
 	var w watchedTasks
 	var unwound, visible atomic.Int64
 	return []Node{
@@ -250,8 +250,8 @@ func deadDoNothing(k *kit) []Node {
 	}
 }
 
-// stoppedTasksEnd: one task waits with the node's context and ends itself. The others ignore the context, and
-// notice a closed endpoint at most.
+// stoppedTasksEnd checks that all tasks of a stopped node end. One task waits with the node's context and ends itself.
+// The other tasks ignore the context, and at most notice a closed endpoint.
 func stoppedTasksEnd(k *kit) []Node {
 	var w watchedTasks
 	var obeyed atomic.Bool

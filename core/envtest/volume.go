@@ -27,8 +27,8 @@ type party struct {
 	answered core.Signal
 }
 
-// exchange returns a script with two parties. before is called before each message is sent, and after when both
-// have received everything.
+// exchange returns a script with two parties. The function before is called before each message is sent. The function
+// after is called when both parties have received everything.
 func (k *kit) exchange(each int, before func(p *party, n int), after func(p *party)) []Node {
 	names := [2]string{"a", "b"}
 	var addresses [2]core.Address
@@ -86,7 +86,7 @@ func (p *party) receive() {
 			continue
 		}
 		n, next := p.number(m), &p.next[m.Class]
-		again := n == p.each && *next > n // only the end is sent more than once
+		again := n == p.each && *next > n // only the end message is sent more than once
 		p.must(n >= *next || again, "%v %d came after %d", m.Class, n, *next-1)
 		if n > *next {
 			p.gaps++

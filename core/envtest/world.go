@@ -50,7 +50,7 @@ type Node struct {
 type Reporter interface {
 	Helper()
 	Errorf(format string, args ...any)
-	// FailNow ends the run: the calling body and every other one.
+	// FailNow ends the run: the calling body and all other bodies.
 	FailNow()
 }
 

@@ -8,5 +8,5 @@
 //	gate.go     acceptance, states, levels, streams, entries, windows, pushes, results
 //	worker.go   cores, load, heartbeats, and the clients' side: pushes taken, callbacks
 //
-// Facts are always created, so keep them small, and without pointers into a node's state.
+// Facts are created in production, too, so keep them small, and without pointers into a node's state.
 package fact

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Accepted: the gate accepted a submission under a key, or recognised one.
+// Accepted: the gate accepted a submission under an idempotency key, or recognised a repeated submission.
 type Accepted struct {
 	Key, Job string
 	Known    bool
@@ -80,12 +80,12 @@ func (f Level) AppendText(b []byte) []byte {
 	return line(b).s("job ", f.Job, " level ", f.From.String(), " -> ", f.To.String())
 }
 
-// PushStarted: the gate decided, in this step, to push a job's windows.
+// PushStarted: the gate decided, in this step, to push a job's windows to its clients.
 type PushStarted struct {
 	Job      string
 	Number   uint64
 	Windows  int
-	Periodic bool // false: the flush at the end, which no level withholds
+	Periodic bool // false for the final flush, which backpressure never withholds
 }
 
 // AppendText implements core.Event.
@@ -106,10 +106,10 @@ func (f PushFailed) AppendText(b []byte) []byte {
 type Pushed struct {
 	Job     string
 	Number  uint64
-	Digest  uint64 // of the encoded push
+	Digest  uint64 // the hash of the encoded push
 	Windows int
-	Status  bool         // it has the job's status
-	Totals  stats.Counts // in that status
+	Status  bool         // the push has the job's status
+	Totals  stats.Counts // the totals in that status
 }
 
 // AppendText implements core.Event.
@@ -117,7 +117,8 @@ func (f Pushed) AppendText(b []byte) []byte {
 	return line(b).s("logged push ").u(f.Number).s(" of ", f.Job)
 }
 
-// Opened: the gate bound a stream to a worker's incarnation.
+// Opened: the gate bound a stream to one worker process. A stream is the sequence of numbered entries in which a worker
+// reports the measurements of its part of a workflow.
 type Opened struct {
 	Stream      stats.Stream
 	Worker      string
@@ -135,7 +136,7 @@ type StreamClosed struct {
 	Stream     stats.Stream
 	At         uint64
 	Why        string
-	HandedOver bool // its worker stopped it so that another one runs the remainder
+	HandedOver bool // its worker stopped it so that another worker runs the remainder
 }
 
 // AppendText implements core.Event.
@@ -151,7 +152,7 @@ type Applied struct {
 	Delta      stats.Counts
 	Cumulative stats.Counts
 	Late       bool // its window had closed before: it causes a revision
-	Unwindowed bool // in totals only
+	Unwindowed bool // counted only in the totals
 	Final      bool
 	Lateness   time.Duration // time after its window's end, if the window had closed
 }
@@ -248,11 +249,11 @@ func (f ResultIn) AppendText(b []byte) []byte {
 	return line(b).s(" sending ").u(f.Send).s(": ", f.Verdict)
 }
 
-// Aggregated: a workflow's results were read and decided upon, in one step.
+// Aggregated: the gate combined the datacenters' results into the result of a workflow, in one step.
 type Aggregated struct {
 	Job, Workflow string
 	Revision      uint64
-	Datacenters   []string // whose results are in it; not changed afterwards
+	Datacenters   []string // the datacenters whose results are included; not changed afterwards
 }
 
 // AppendText implements core.Event.
@@ -272,12 +273,12 @@ type Ended struct {
 	Totals     stats.Counts
 	Unwindowed stats.Counts
 	Refused    uint64 // refused requests, by the accounting
-	LostAtMost uint64 // the bound on what is unknown
-	Uncounted  bool   // there is no bound: a worker with users was lost
+	LostAtMost uint64 // the upper bound of requests whose outcome is unknown
+	Uncounted  bool   // LostAtMost is no bound: a worker with users was lost
 	Missing    uint64 // planned, and not accounted for yet
 	Late       uint64 // entries that came after their window had closed
 	Duplicates uint64 // results suppressed as identical
-	Conflicts  uint64 // results that contradicted another
+	Conflicts  uint64 // results that contradicted an earlier result
 	Balanced   bool
 }
 
@@ -287,7 +288,7 @@ func (f Ended) AppendText(b []byte) []byte {
 		textIf(!f.Balanced, ", incomplete")
 }
 
-// Stored: a gate handed a job's state to its ledger, as the checkpoint of this number.
+// Stored: a gate began to write a job's state to its ledger, as the checkpoint with this number.
 type Stored struct {
 	Job    string
 	Number uint64
@@ -298,7 +299,7 @@ func (f Stored) AppendText(b []byte) []byte {
 	return line(b).s("checkpoint ").u(f.Number).s(" of ", f.Job)
 }
 
-// Saved: the ledger has a checkpoint.
+// Saved: a checkpoint has become durable in the ledger.
 type Saved struct {
 	Job    string
 	Number uint64
@@ -318,7 +319,7 @@ func (f TermBegan) AppendText(b []byte) []byte { return line(b).s("leads with to
 // Restored: a restarted gate continues a job from its last checkpoint.
 type Restored struct {
 	Job    string
-	Number uint64 // of the checkpoint
+	Number uint64 // the number of the checkpoint
 	State  protocol.JobState
 }
 

@@ -2,7 +2,8 @@ package fact
 
 import "github.com/windtunnel/windtunnel/core/protocol"
 
-// PushHeld: the gate withholds a job's windows, due or not, because the level is REJECT.
+// PushHeld: the gate withholds a job's windows from its clients, even if they are due, because the backpressure level
+// is REJECT.
 type PushHeld struct {
 	Job     string
 	Windows int // closed windows that wait

@@ -21,7 +21,7 @@ func (l line) u(v uint64) line { return strconv.AppendUint(l, v, 10) }
 
 func (l line) i(v int64) line { return strconv.AppendInt(l, v, 10) }
 
-// d appends a duration in whole milliseconds, or in seconds if these are whole.
+// d appends a duration: in seconds if it is a whole number of seconds, and otherwise in milliseconds.
 func (l line) d(v time.Duration) line {
 	if v%time.Second == 0 {
 		return l.i(int64(v / time.Second)).s("s")

@@ -19,7 +19,7 @@ import (
 
 var stream = stats.Stream{Job: "j", Datacenter: "dc", Workflow: "wf", Shard: 2, Attempt: 1}
 
-// texts lists every fact, with its text in a trace. PlanChanged is tested apart: it is rare, and may allocate.
+// texts lists every fact, with its text in a trace. PlanChanged is tested separately: it is rare, and may allocate.
 var texts = []struct {
 	fact core.Event
 	want string
@@ -120,7 +120,7 @@ func TestEveryFactHasItsText(t *testing.T) {
 	}
 }
 
-func TestAFactsTextNeedsNoMemoryOfItsOwn(t *testing.T) {
+func TestAFactsTextDoesNotAllocate(t *testing.T) {
 	room := make([]byte, 0, 256)
 	for _, c := range texts {
 		require.Zero(t, testing.AllocsPerRun(10, func() { c.fact.AppendText(room) }), "%T", c.fact)

@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Assigned: a manager chose the worker of a new attempt. The attempt gets its own cores on that worker, or shares the
-// cores that its job has there.
+// Assigned: a manager chose the worker of a new attempt. An attempt is one execution of a shard, which is one worker's
+// part of a workflow. The attempt gets its own cores on that worker, or shares the cores that its job has there.
 type Assigned struct {
 	Stream stats.Stream
 	Worker string
@@ -65,7 +65,7 @@ func (f WorkerHealth) AppendText(b []byte) []byte {
 	return line(b).s("worker ", f.Worker, " is ", f.Health)
 }
 
-// Pressure: a manager's own level, from one of its gauges, changed.
+// Pressure: a manager's own backpressure level, from one of its gauges, changed.
 type Pressure struct {
 	Gauge    string // "relay", "outside"
 	Fill     float64
@@ -123,7 +123,7 @@ type EntriesDropped struct {
 	Stream stats.Stream
 	Count  uint64
 	Why    string
-	// Expired is true if their retention is over; otherwise the gate does not know their job.
+	// Expired is true if the entries were kept for the maximum time. If it is false, the gate does not know their job.
 	Expired bool
 }
 
@@ -144,12 +144,12 @@ func (f Heartbeat) AppendText(b []byte) []byte {
 	return line(b).s("heartbeat").textIf(f.Answered, " answered")
 }
 
-// PushIn: a push reached a client's session: a new one, a known one, or one after missing pushes that no gap
+// PushIn: a push reached a client's session. The push is new, is a duplicate, or follows missing pushes that no gap
 // announces.
 type PushIn struct {
 	Job     string
 	Number  uint64
-	From    uint64 // the first number that it covers: its own, unless it announces a gap
+	From    uint64 // the first push number that it covers; its own number, unless it announces a gap
 	Gap     bool
 	Digest  uint64
 	Known   bool
@@ -165,7 +165,7 @@ func (f PushIn) AppendText(b []byte) []byte {
 type HandedOver struct {
 	Job          string
 	Subscription string
-	From, Number uint64 // the numbers that it covers: one, unless it announces a gap
+	From, Number uint64 // the range of push numbers; a single number, unless the push announces a gap
 }
 
 // AppendText implements core.Event.

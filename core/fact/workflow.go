@@ -70,7 +70,7 @@ func (f WorkflowRefused) AppendText(b []byte) []byte {
 	return line(b).s(" -> ", f.To.String())
 }
 
-// DependsOn: a workflow of an accepted job waits for another one.
+// DependsOn: a workflow of an accepted job waits for another workflow.
 type DependsOn struct{ Job, Workflow, On string }
 
 // AppendText implements core.Event.
@@ -78,12 +78,12 @@ func (f DependsOn) AppendText(b []byte) []byte {
 	return line(b).s("workflow ", f.Job, "/", f.Workflow, " waits for ", f.On)
 }
 
-// ContextMade: a workflow that completed has provided values to those after it.
+// ContextMade: a workflow that completed has provided values to the workflows that depend on it.
 type ContextMade struct {
 	Job, Workflow string
 	Version       uint64
 	Values        int
-	Digest        uint64 // of all values of the version
+	Digest        uint64 // the hash of all values of this version
 }
 
 // AppendText implements core.Event.
@@ -91,15 +91,15 @@ func (f ContextMade) AppendText(b []byte) []byte {
 	return line(b).s("context ").u(f.Version).s(" of ", f.Job, " has ").i(int64(f.Values)).s(" values")
 }
 
-// StartQueued: a workflow waits for its turn to be dispatched. Order is its job's position in the order of
-// acceptance. Why is "target" (another job has it), "place" (a datacenter is absent, or too small), "turn" (others
-// come first), "room" (it is first, but the cores are in use) or "" (it holds cores, or may, and waits for nothing
-// more).
+// StartQueued: a workflow waits for its turn to be dispatched. Order is its job's position in the order of acceptance.
+// Why is "target" (another job is using the target), "place" (a datacenter is absent, or too small), "turn" (other
+// workflows come first), "room" (the workflow is first, but the cores are in use) or "" (the workflow holds cores, or
+// may hold them, and waits for nothing more).
 type StartQueued struct {
 	Job, Workflow string
 	Priority      uint32
 	Order         uint64
-	Owner         string // of its job; empty without certificates
+	Owner         string // the owner of the job; empty without certificates
 	Place         uint32
 	Why           string
 	Datacenters   []string // where it is to run; not changed afterwards
@@ -127,8 +127,8 @@ type StartBegan struct {
 	Job, Workflow string
 	Priority      uint32
 	Order         uint64
-	Owner         string   // of its job; empty without certificates
-	Datacenters   []string // that receive these requests; not changed afterwards
+	Owner         string   // the owner of the job; empty without certificates
+	Datacenters   []string // the datacenters that receive these requests; not changed afterwards
 }
 
 // AppendText implements core.Event.
@@ -187,7 +187,8 @@ func (f Adopted) AppendText(b []byte) []byte {
 	return line(b).s("adopted ", f.Job, " with ").i(int64(f.Attempts)).s(" attempts").textIf(f.Ended, " after its end")
 }
 
-// Leads: a manager leads its datacenter from now on, or stands by while another one does: then Term is 0.
+// Leads: a manager leads its datacenter from now on. If Term is 0, it is a standby instead, while another manager
+// leads.
 type Leads struct {
 	Datacenter string
 	Term       uint64

@@ -59,7 +59,8 @@ func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
 	t.drive(d)
 }
 
-// accept returns the key's job, or creates it, in one step. With an error, d is the job that has the key, if any.
+// accept returns the job that has the submission's idempotency key, or creates it, in one step. With an error, d is the
+// job that has the key, if any.
 func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, client string) (d *driver, known bool, err error) {
 	submitted := in.Spec
 	// Submissions that differ only in how the result is judged are the same job.
@@ -133,7 +134,8 @@ func (t *term) create(plan *job.Plan) (*driver, error) {
 	return d, nil
 }
 
-// setDatacenters gives a job that names no datacenters all that its client may use. Called under the lock.
+// setDatacenters fills in the datacenters of a job that names none: every datacenter that its client may use. Called
+// under the lock.
 func (t *term) setDatacenters(spec *protocol.JobSpec, rights *Rights) error {
 	if len(spec.Datacenters) > 0 {
 		return nil
@@ -142,7 +144,7 @@ func (t *term) setDatacenters(spec *protocol.JobSpec, rights *Rights) error {
 	if datacenter := t.members.expected(now); datacenter != "" {
 		return &rpc.RemoteError{
 			Code: rpc.Busy, Detail: "datacenter " + datacenter + " has not registered yet since this gate leads",
-			// The wait doubles with each try, so that the ten tries of a client outlast registerWithin.
+			// The wait doubles with each attempt, so that a client's ten attempts last longer than registerWithin.
 			RetryAfter: min(max(now.Sub(t.members.began), registerWithin/50), registerWithin/5),
 		}
 	}

@@ -38,7 +38,7 @@ func TestEveryPartOfAnAdoptionHasCurrentTimes(t *testing.T) {
 	})
 }
 
-// The manager may know nothing of the cancel, and must not start the load.
+// The new manager may know nothing of the cancellation, and must not start the load.
 func TestACancelledJobIsHandedOverAsEnded(t *testing.T) {
 	type state struct{ hasLedger, isCancelled bool }
 	for _, c := range []state{{false, false}, {false, true}, {true, false}, {true, true}} {
@@ -82,7 +82,7 @@ func TestAnEndedJobIsHandedOverWhileItLacksAResult(t *testing.T) {
 	})
 }
 
-// The manager takes no new work before it has all jobs that the answer to its registration names.
+// The manager takes no new work before it has all jobs that the response to its registration names.
 func TestAJobThatEndsWhileAManagerRegistersIsHandedOver(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
@@ -103,7 +103,7 @@ func TestAJobThatEndsWhileAManagerRegistersIsHandedOver(t *testing.T) {
 	})
 }
 
-// A new manager does not know how an attempt ended of which the gate has all entries.
+// The gate has received all measurements of a worker's load, but a new manager does not know how that load ended.
 func TestACompleteResultOutlivesItsManager(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
@@ -118,7 +118,7 @@ func TestACompleteResultOutlivesItsManager(t *testing.T) {
 	})
 }
 
-func TestAManagerAwaitsNoJobThatHasEndedSinceItsPredecessorWasToAdoptIt(t *testing.T) {
+func TestANewManagerDoesNotWaitToAdoptAJobThatHasEnded(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 			job := s.job().Job

@@ -39,13 +39,13 @@ func (l *contested) Lease(ctx context.Context, c ledger.Candidate, d time.Durati
 // gateState is a state in which a gate gets requests.
 type gateState struct {
 	name  string
-	leads bool // it may promise something
-	alone bool // it has no ledger
-	never bool // it has never led: there are no jobs
+	leads bool // the gate certainly leads, so it may give binding responses
+	alone bool // the gate has no ledger
+	never bool // the gate has never led, so there are no jobs
 	enter func(s *stage, l *contested, disk *memory.Disk)
 }
 
-// hangs is a latency that no write of a test survives.
+// hangs is a latency so long that a write to the ledger never completes during a test.
 const hangs = 1_000_000 * time.Hour
 
 // gateStates includes states in which only the lease, or only the claim on the ledger, stops a deposed gate.
@@ -171,8 +171,8 @@ func TestKeptResultsDoNotDependOnTheStateOfTheGate(t *testing.T) {
 
 func streamIn(job string) stats.Stream { return (&stage{}).closeOf(job, "wf").Stream }
 
-// gateAnswers lists a gate's response to each request in each state. Where a row has three, they are for a running, an
-// ended and an unknown job. "-" is no response, or no mark for entries.
+// gateAnswers lists a gate's response to each request in each state. Where a row has three responses, they are for a
+// running, an ended and an unknown job. "-" means no response, or no acknowledgement of a worker's entries.
 const gateAnswers = `
 leads alone
   job.submit         ok
@@ -301,7 +301,8 @@ func TestAnswersOfAGateInEachState(t *testing.T) {
 	require.Equal(t, gateAnswers, table.String())
 }
 
-// answersTo makes a request about each subject, to gates in a state. It returns one answer if all are equal.
+// answersTo makes a request about each job in subjects, each to a new gate in this state. It returns a single response
+// if all are equal.
 func (state *gateState) answersTo(t *testing.T, request gateRequest) string {
 	t.Helper()
 	answers := make([]string, len(subjects))
@@ -351,7 +352,7 @@ func (state *gateState) answerTo(t *testing.T, request gateRequest, job string) 
 	return answer
 }
 
-// answerTo makes a request, and describes the answer. After a refusal, all budgets are as before.
+// answerTo makes a request, and describes the response. It checks that a refusal leaves all budgets unchanged.
 func (s *stage) answerTo(method string, request wire.Message) string {
 	switch request := request.(type) {
 	case *protocol.CloseStream:

@@ -51,7 +51,7 @@ func TestAJobThatNoClientFollowsIsCancelled(t *testing.T) {
 	})
 }
 
-func TestAJobThatIsFollowedGoesOn(t *testing.T) {
+func TestAJobThatIsFollowedContinues(t *testing.T) {
 	for name, sign := range map[string]func(*stage, string){
 		"by subscribing again": func(s *stage, job string) { s.subscribe(job) },
 		"by taking pushes": func(s *stage, job string) {
@@ -78,7 +78,7 @@ func TestAJobThatIsFollowedGoesOn(t *testing.T) {
 }
 
 // Clients cannot reach a suspended gate, and must not lose their jobs because of it.
-func TestTimeInWhichTheGateStoodStillDoesNotCount(t *testing.T) {
+func TestTimeInWhichTheGateWasSuspendedDoesNotCount(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.abandoned()

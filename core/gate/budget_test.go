@@ -47,7 +47,7 @@ func withJobs(t *testing.T, n int, script func(r *check.Run, env core.Env, g *te
 	})
 }
 
-// The newest push of a log stays, whatever its size, so the logs may be over their budget for minutes.
+// A job's push log always keeps its newest push, whatever its size, so the logs may be over their budget for minutes.
 func TestLogsThatCannotBeTrimmedDoNotKeepTheirTaskBusy(t *testing.T) {
 	withJobs(t, 6, func(r *check.Run, env core.Env, g *term, jobs []*driver) {
 		for _, j := range jobs {

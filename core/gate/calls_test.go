@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-func TestACloseIsOneCloseHoweverOftenItIsAskedFor(t *testing.T) {
+func TestClosingAStreamIsIdempotent(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.job()
@@ -31,8 +31,8 @@ func TestACloseIsOneCloseHoweverOftenItIsAskedFor(t *testing.T) {
 	})
 }
 
-// Whatever a peer asks to close, the gate refuses it and continues to run.
-func TestWhatIsNotAManagersToCloseStaysOpen(t *testing.T) {
+// If a peer asks to close a stream that it may not close, the gate refuses and continues to run.
+func TestAManagerCannotCloseAStreamThatItDoesNotOwn(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.job()
@@ -57,7 +57,7 @@ func TestWhatIsNotAManagersToCloseStaysOpen(t *testing.T) {
 	})
 }
 
-func TestAWorkflowWaitsFromItsOwnFirstResult(t *testing.T) {
+func TestTheResultWaitOfAWorkflowStartsAtItsOwnFirstResult(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.job("second")
@@ -104,8 +104,8 @@ func TestAClientThatComesBackGetsWhatItMissed(t *testing.T) {
 	})
 }
 
-// The answer to earlier pushes says nothing about the subscription that replaced theirs.
-func TestAClientThatGoesBackWhileItsAnswerIsOnItsWayGetsAllAgain(t *testing.T) {
+// The response to earlier pushes says nothing about a subscription that was made after they were sent.
+func TestAClientThatRewindsDuringAPushGetsAllPushesAgain(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.job().Job
@@ -145,8 +145,8 @@ func TestAFinishedJobLeavesNothingBehind(t *testing.T) {
 	})
 }
 
-// A client that does not answer does not keep the task of a forgotten job alive: the call to it ends, too.
-func TestAFinishedJobLeavesNothingBehindForADeafClient(t *testing.T) {
+// A client that does not respond does not keep the task of a forgotten job alive: the call to that client ends, too.
+func TestAFinishedJobLeavesNothingBehindForAnUnresponsiveClient(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			s.sleep(time.Second)
@@ -155,9 +155,9 @@ func TestAFinishedJobLeavesNothingBehindForADeafClient(t *testing.T) {
 			s.deaf = true
 			_, err := call[protocol.Subscribed](s, protocol.MethodSubscribe, &protocol.Subscribe{Job: job.Job})
 			require.NoError(r, err)
-			s.sleep(9 * time.Second) // during the second call, which is unanswered like the first
+			s.sleep(9 * time.Second) // during the second call, which gets no response either
 			s.end(job.Job, "wf")
-			s.sleep(5 * time.Second) // kept for at most 2 s and half a push's timeout
+			s.sleep(5 * time.Second) // the job is kept for at most 2 s and half a push's timeout
 			require.ElementsMatch(r, before, s.gate.Tasks())
 		})
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// checkBudget returns why a client may not submit a job now. Without certificates nobody knows whose jobs they are, so
+// checkBudget returns why a client may not submit a job now. Without certificates the owners of jobs are unknown, so
 // there is no budget. Called under the lock.
 func (t *term) checkBudget(rights *Rights, spec protocol.JobSpec) error {
 	group, maxJobs, maxRate := rights.Group, int(rights.Jobs), float64(rights.Rate)

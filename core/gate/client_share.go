@@ -9,13 +9,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// maxShare limits a client, or its group, to this many times the gate's remaining free capacity. One flooding client
-// gets 3/4 of the capacity, two get 3/7 each, and there is always room for others.
+// maxShare limits what a client, or its group, may use of the gate to this many times the capacity that is still free.
+// One flooding client gets 3/4 of the capacity, two get 3/7 each, and there is always room for other clients.
 const maxShare = 3
 
-// checkShare returns why a group of clients may not submit a job now: it has its share of the jobs that the gate takes
-// or keeps, or of the memory for specifications. Without certificates nobody knows whose jobs they are, and all share
-// everything. Called under the lock.
+// checkShare returns an error if a group of clients may not submit a job now, because it has used up its share: of the
+// gate's active jobs, of its kept jobs, or of the memory for specifications. Without certificates the owners of jobs
+// are unknown, so there are no shares. Called under the lock.
 func (t *term) checkShare(group string) error {
 	specs := &t.budgets.specs
 	freeActive, freeKept := t.config.ActiveJobs-t.budgets.active, t.config.Jobs-len(t.order)
@@ -68,8 +68,8 @@ func (n nextTries) next(group string, now core.Instant) time.Duration {
 	return at.Sub(now)
 }
 
-// refuseForNow returns the refusal of a submission that may succeed later, with the time of its next try. Called under
-// the lock.
+// refuseForNow returns the refusal of a submission that may succeed later, with the time to wait before a retry. Called
+// under the lock.
 func (t *term) refuseForNow(group, format string, args ...any) error {
 	return &rpc.RemoteError{
 		Code: rpc.Busy, Detail: fmt.Sprintf(format, args...), RetryAfter: t.nextTries.next(group, t.env.Now()),

@@ -22,7 +22,7 @@ func TestAClientLeavesRoomForOthers(t *testing.T) {
 	const plenty = 1000
 	for name, c := range map[string]struct {
 		active, kept int
-		alone, two   int // jobs that one client gets, and a second one after it
+		alone, two   int // the jobs that a first client gets, and that a second client gets after it
 		refusal      string
 	}{
 		"jobs that run or wait": {active: 16, kept: plenty, alone: 12, two: 3, refusal: "has 12 of the 16 jobs"},
@@ -53,7 +53,7 @@ func TestAClientLeavesMemoryForOthers(t *testing.T) {
 	})
 }
 
-// flood submits jobs, with that many more bytes, until one is refused.
+// flood submits jobs, each padded by size bytes, until a job is refused.
 func flood(r *check.Run, g *term, owner string, size int) (accepted int, err error) {
 	for {
 		spec := goodJob()
@@ -71,7 +71,7 @@ func flood(r *check.Run, g *term, owner string, size int) (accepted int, err err
 	}
 }
 
-func TestRefusedSubmissionsReturnOneByOne(t *testing.T) {
+func TestRetriesOfRefusedSubmissionsAreSpacedApart(t *testing.T) {
 	tries, now := nextTries{}, core.Instant(time.Hour)
 	for n := range 100 {
 		require.Equal(t, time.Duration(n+1)*tryInterval, tries.next("ann", now))
@@ -85,8 +85,8 @@ func TestRefusedSubmissionsReturnOneByOne(t *testing.T) {
 	require.LessOrEqual(t, len(tries), queue.MaxGroups)
 }
 
-// Otherwise the group with most jobs in the queue would go first after every takeover.
-func TestGroupsKeepTheirTurnsAtTheNextGate(t *testing.T) {
+// Otherwise the group with most jobs in the queue would go first after every failover.
+func TestTheQueueOrderOfGroupsSurvivesAFailover(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
 		playOn(r, disk, nil, func(s *stage) {

@@ -16,8 +16,9 @@ type Config struct {
 	Listen       string        // "host:port" that managers and clients dial
 	Address      string        // this gate's address, as other gates tell it to clients; "": the listen address
 	Windows      stats.Config  // default window settings of a job
-	PushInterval time.Duration // between periodic pushes of a job at level NONE: 10 ms to 1 min
-	// Heartbeat is the interval of a manager's heartbeats: 10 ms to 1 min. After three misses it counts as silent.
+	PushInterval time.Duration // between periodic pushes to a job's clients, without backpressure: 10 ms to 1 min
+	// Heartbeat is the interval of a manager's heartbeats: 10 ms to 1 min. After three missed heartbeats, the manager
+	// counts as silent.
 	Heartbeat time.Duration
 
 	DispatchTimeout time.Duration // for the response to one dispatch: 10 ms to 1 min
@@ -25,7 +26,7 @@ type Config struct {
 	DeadlineSlack   time.Duration // a job's default deadline is its longest plan plus this: 1 s to 24 h
 	QueueWait       time.Duration // default of a job's maximum wait in the queue: 1 s to 31 days; 0: 24 h
 	ResultWait      time.Duration // default wait for other datacenters after the first result: 1 s to 24 h
-	Stuck           time.Duration // default time that due load may make no progress: 1 s to 24 h
+	Stuck           time.Duration // default time for which load that is due may make no progress: 1 s to 24 h
 	CancelWait      time.Duration // wait for the measurements of a cancelled job: 0 to 10 min
 	StopWithin      time.Duration // time limit of the gate's own shutdown: 0 to 10 min
 
@@ -50,24 +51,24 @@ type Config struct {
 	ActiveJobs int
 	// SharedJobs is what clients may do with jobs of others, in a cluster with certificates.
 	SharedJobs Sharing
-	// ClientJobs and ClientRate are the budget of each client, in a cluster with certificates: jobs that have not
-	// ended, and the requests or iterations a second that these plan. 0: no bound.
+	// ClientJobs and ClientRate are the budget of each client, in a cluster with certificates: the number of its jobs
+	// that have not ended, and the requests or iterations a second that these jobs plan. 0: no bound.
 	ClientJobs, ClientRate uint32
 	// Policy says what clients may do, in a cluster with certificates; nil: as SharedJobs, ClientJobs and ClientRate
 	// say.
 	Policy Policy
 	// Results archives what jobs have measured, for clients that ask for it later; nil: there is no archive.
 	Results Results
-	// Ledger keeps the jobs, so that a gate that is started again continues them. The gate owns it alone, unless it is
-	// a ledger.Shared: then the gates that have it choose one of them, which leads, and the others stand by. nil: a
-	// job ends with its gate.
+	// Ledger stores the jobs, so that a restarted gate continues them. The gate owns it alone, unless it is a
+	// ledger.Shared: then the gates that share it elect a leader, and the other gates stand by. nil: a job ends with
+	// its gate.
 	Ledger ledger.Ledger
-	// Lease is how long a gate that leads may be silent before a failover: 1 s to 1 min; 0: 10 s. It is for
-	// a ledger.Shared.
+	// Lease is how long the leader may be silent before a failover: 1 s to 1 min; 0: 10 s. It applies only to a
+	// ledger.Shared.
 	Lease time.Duration
 }
 
-// The minimums of these settings, which rare branches use, too.
+// These are the minimum values of some settings of Config. Rare branches use them, too.
 const (
 	minQueue  = 16
 	minPushes = 16

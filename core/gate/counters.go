@@ -36,19 +36,19 @@ func (w *writes) add(took time.Duration) {
 // list returns all counters.
 func (c *counters) list() []role.Counter {
 	return []role.Counter{
-		{Name: "relays_unregistered", Count: &c.relaysUnregistered}, // of a manager that must register first
-		{Name: "entries_queue_full", Count: &c.entriesQueueFull},    // their workers send them again
-		{Name: "entries_unknown", Count: &c.entriesUnknown},         // of jobs that this gate does not know
+		{Name: "relays_unregistered", Count: &c.relaysUnregistered}, // reports from a manager that has not registered
+		{Name: "entries_queue_full", Count: &c.entriesQueueFull},    // dropped entries, which their workers send again
+		{Name: "entries_unknown", Count: &c.entriesUnknown},         // entries of jobs that this gate does not know
 		{Name: "transitions_refused", Count: &c.TransitionsRefused}, // changes of state that are not allowed
 		{Name: "pushes_failed", Count: &c.PushesFailed},             // too large, so sent without quantiles
 		{Name: "push_sends_failed", Count: &c.pushSendsFailed},      // failed calls to clients
 		{Name: "subscribers_gone", Count: &c.subscribersGone},       // clients that were given up
 		{Name: "dispatches_failed", Count: &c.dispatchesFailed},     // calls to managers, which are retried
 		{Name: "submits_refused", Count: &c.submitsRefused},         // invalid, or there was no room
-		{Name: "results_duplicate", Count: &c.ResultsDuplicate},     // received twice
-		{Name: "results_conflict", Count: &c.ResultsConflict},       // contradict an earlier result
-		{Name: "results_stale", Count: &c.ResultsStale},             // with an old token
-		{Name: "marks_unsent", Count: &c.marksUnsent},               // acknowledgements
+		{Name: "results_duplicate", Count: &c.ResultsDuplicate},     // results that were received twice
+		{Name: "results_conflict", Count: &c.ResultsConflict},       // results that contradict an earlier result
+		{Name: "results_stale", Count: &c.ResultsStale},             // results with an outdated fencing token
+		{Name: "marks_unsent", Count: &c.marksUnsent},               // acknowledgements that could not be sent
 		{Name: "values_refused", Count: &c.ValuesRefused},           // provided values over their bounds
 		{Name: "stops_dropped", Count: &c.stopsDropped},             // too many cancellations waited for the ledger
 		{Name: "jobs_unattended", Count: &c.Unattended},             // cancelled because no client followed

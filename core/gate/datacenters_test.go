@@ -12,13 +12,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// threeCenters submits a job of one request a second for 90 s in three datacenters, all played by the script. Its
-// result wait is 30 s. It returns once the attempts are open.
+// threeCenters submits a job of one request a second for 90 s in three datacenters, all faked by the script. The job's
+// ResultWait is 30 s. It returns once the gate has told the datacenters to start the load.
 func (s *stage) threeCenters() (job string) {
 	for _, dc := range []string{"a", "b", "c"} {
 		reply, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, new(hello(dc, 7)))
 		require.NoError(s.run, err)
-		s.term = reply.Term // the same in all three
+		s.term = reply.Term // the same in all three datacenters
 	}
 	spec := goodJob()
 	spec.Datacenters = []string{"a", "b", "c"}
@@ -60,8 +60,8 @@ func TestADatacenterThatLostItsWorkersDoesNotCutTheOthersShort(t *testing.T) {
 	})
 }
 
-// The wait for results starts with the first one, however many follow.
-func TestTheLastDatacenterIsWaitedForFromTheFirstResultOn(t *testing.T) {
+// The wait for results starts with the first result, however many follow.
+func TestTheWaitForTheLastDatacenterStartsAtTheFirstResult(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.threeCenters()

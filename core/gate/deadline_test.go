@@ -63,7 +63,8 @@ func TestTheWaitInTheQueueHasItsOwnLimit(t *testing.T) {
 	})
 }
 
-// Its manager would give up a job whose deadline has passed, although the job only waits for another datacenter.
+// Otherwise a manager would give up the job at its original deadline, although the job only waits for another
+// datacenter.
 func TestManagersThatHoldCoresLearnThatAJobWaits(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {

@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// checkpointInterval is how often a job's state is written when nothing more urgent than a mark waits for it.
+// checkpointInterval is how often a job's state is written when only acknowledgements of entries (marks) wait for it.
 const checkpointInterval = 250 * time.Millisecond
 
 // maxHeldBack is how many promises may wait for the ledger before a driver drops marks, the acknowledgements of
@@ -40,7 +40,7 @@ type driver struct {
 	writing    *checkpoint // nil unless a checkpoint is being written
 	lastPush   uint64      // the number of the job's newest push
 	savedPush  uint64      // lastPush at the last checkpoint
-	stopped    atomic.Bool // the job is no longer active, and managers may know that
+	stopped    atomic.Bool // the job has left the stage Active, and managers may know that
 	stopStored atomic.Bool // the job has ended or is being stopped, and no restart can undo that
 }
 
@@ -54,13 +54,13 @@ type promise struct {
 type checkpoint struct {
 	promises []promise
 	removal  bool
-	stopped  bool // the job is no longer active in this checkpoint
+	stopped  bool // the job has left the stage Active in this checkpoint
 	stopping bool // the job has ended or is being stopped in this checkpoint
 	written  atomic.Bool
 }
 
-// run drives the job until the term ends, or returns true when the job has expired. Events come in a fixed
-// order: requests, entries, new managers, and a tick when nothing else waits.
+// run drives the job until the gate's term as leader ends, or returns true when the job has expired. Events come in a
+// fixed order: requests, entries, new managers, and a tick when nothing else waits.
 func (d *driver) run() (expired bool) {
 	for d.ctx.Err() == nil {
 		if c := d.writing; c != nil && c.written.Load() {
@@ -159,8 +159,8 @@ func (d *driver) refuseUnstored(promises []promise) {
 	}
 }
 
-// moment returns what the job has to know for a step. It is called under the job's lock, so that the step follows
-// without a wait: with a stale backpressure level, a push could start under REJECT.
+// moment returns the time and the conditions for a step of the job. It is called under the job's lock, so that the step
+// follows without a wait: with a stale backpressure level, a push could start under REJECT.
 func (d *driver) moment() job.Now {
 	now := job.Now{
 		Time: d.now(), Clock: jobclock.Exactly(d.clock), Level: d.levelNow(), Contact: d.lastContact(),

@@ -23,7 +23,7 @@ type driverRules struct {
 	first     map[string]uint64   // by datacenter: its first manager, which may know the job from an earlier gate
 	notices   map[notice]bool     // false while the notice is owed, true once its manager has confirmed it
 	tasks     map[string][]string // by datacenter: the names of the tasks that may call its manager
-	askers    []asker             // who waits for a response
+	askers    []asker             // the callers that wait for a response
 	followers map[core.Address]*follower
 }
 
@@ -108,7 +108,7 @@ func (r *driverRules) checkShared() {
 // would soon retry.
 const maxUnstored = 500 * time.Millisecond
 
-// checkOwned is called before the driver sleeps.
+// checkOwned checks the invariants of the state that only the driver changes. It is called before the driver sleeps.
 func (r *driverRules) checkOwned() {
 	d, now := r.d, r.d.env.Now()
 	if due := d.job.CheckTick(r.Rules); due != accounting.Never {
@@ -151,7 +151,7 @@ func (r *driverRules) checkOwned() {
 	}
 }
 
-// holds reports whether a promise waits for the ledger.
+// holds reports whether any promise p for which is(p) is true waits for the ledger.
 func (r *driverRules) holds(is func(promise) bool) bool {
 	return slices.ContainsFunc(r.d.held, is) || r.d.writing != nil && slices.ContainsFunc(r.d.writing.promises, is)
 }

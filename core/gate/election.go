@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// election is a gate's part in leader election. The election task owns all fields except the atomic ones.
+// election is a gate's part in leader election. The election task owns all fields that are not atomic.
 type election struct {
 	env      core.Env
 	ledger   ledger.Shared
@@ -21,12 +21,12 @@ type election struct {
 	stop     context.CancelFunc
 	rules    *leaseRules
 	stops    *stopBook                        // points to Gate.stops
-	until    atomic.Int64                     // core.Instant at which the gate stops to lead unless it renews the lease
+	until    atomic.Int64                     // core.Instant at which the gate stops leading unless it renews the lease
 	leader   atomic.Pointer[ledger.Candidate] // the other gate that leads, as far as is known
 	term     *term                            // nil on a standby; set while the term still reads the ledger
 	failure  atomic.Pointer[error]            // error of the last ledger call; nil if it succeeded
 	answered core.Instant                     // when the last successful ledger call was sent
-	outage   absence                          // the latest time in which the ledger did not respond
+	outage   absence                          // the latest interval in which the ledger did not respond
 }
 
 const (
@@ -47,7 +47,7 @@ func newElection(env core.Env, config *Config, shared ledger.Shared, listens cor
 	return e
 }
 
-// run is the task that has the gate lead while it has the lease, until the shutdown of the node.
+// run is the task that makes the gate lead while it has the lease, until the shutdown of the node.
 func (e *election) run(prepare func() *term) {
 	defer e.stop()
 	for e.env.Context().Err() == nil {
@@ -119,7 +119,7 @@ func (e *election) logHolder(holder ledger.Candidate) {
 	e.env.Log().Info("another gate leads", "address", holder.Address)
 }
 
-// followLease begins or ends the gate's term, as the lease says.
+// followLease begins the gate's term as leader when it has the lease, and ends the term when it has lost the lease.
 func (e *election) followLease(prepare func() *term) {
 	if e.term != nil && e.term.ctx.Err() != nil { // the term has failed, e.g. another gate has claimed the ledger
 		if !e.term.begun.Load() {

@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// leased is a ledger whose lease its only gate has until no more calls for the lease are answered.
+// leased is a ledger that grants its lease to its only gate. Once lost is set, all calls for the lease fail.
 type leased struct {
 	ledger.Ledger
 	lost    bool
@@ -39,7 +39,7 @@ func (l *leased) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) (
 
 func (l *leased) Release(context.Context, ledger.Candidate) error { return nil }
 
-// Otherwise a manager that works for the next gate by then could adopt a job as it was before.
+// Otherwise a manager that has switched to the next gate could adopt an outdated state of a job.
 func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		lease := &leased{}
@@ -68,7 +68,7 @@ func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
 	})
 }
 
-// foreign is a ledger that its gate cannot read. Another gate takes the lease when that is free.
+// foreign is a ledger that its gate cannot read. Another gate takes the lease when the lease is free.
 type foreign struct {
 	leased
 	readings, released int
@@ -135,7 +135,7 @@ func TestAKeyIsInUseOnlyOnceTheLedgerHasItsJob(t *testing.T) {
 	})
 }
 
-// inherited is a ledger whose lease an earlier process at the gate's address has.
+// inherited is a ledger whose lease is held by an earlier process at the gate's address.
 type inherited struct{ leased }
 
 func (*inherited) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) (ledger.Candidate, error) {
@@ -162,7 +162,7 @@ func (s slow) Read(ctx context.Context, each func(string, []byte) error) error {
 	return errors.Join(s.Ledger.Read(ctx, each), s.env.Sleep(ctx, defaultLease))
 }
 
-// A gate that shuts down no longer follows its lease, so nothing else would end such a term.
+// A gate that is shutting down has stopped checking its lease, so nothing else would end a term that begins this late.
 func TestATermDoesNotBeginWithRecordsThatArriveAfterItsLease(t *testing.T) {
 	simtest.CheckWith(t, once, func(r *check.Run) {
 		w := r.World(sim.Config{})

@@ -19,8 +19,8 @@ type subscription struct {
 	client  core.Address
 	signal  core.Signal
 	rules   core.Rules // nil in production
-	sent    uint64     // the last number that was acknowledged
-	epoch   uint64     // raised when the client subscribes again: an older response does not move the position
+	sent    uint64     // the last push number that the client has acknowledged
+	epoch   uint64     // raised when the client subscribes again, so that a response to an earlier push is ignored
 	dropped bool       // see dropIdle
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Gate is a running gate. New returns one that listens; Run serves until the node stops.
+// Gate is a running gate. New returns a gate that listens; Run serves until the node stops.
 type Gate struct {
 	env      core.Env
 	config   Config
@@ -24,7 +24,7 @@ type Gate struct {
 	counters counters
 	stops    stopBook
 	interim  *interim.Board
-	term     atomic.Pointer[term] // the last one that began; see leading
+	term     atomic.Pointer[term] // the gate's latest term as leader; see leading
 	election *election            // nil: the gate has no peers, and always leads
 }
 
@@ -85,7 +85,7 @@ func (g *Gate) Run() error {
 	return nil // shutdown was requested
 }
 
-// prepareTerm returns a new term, which is the gate's from now on.
+// prepareTerm creates the state for a new term as leader, and makes it the gate's current term.
 func (g *Gate) prepareTerm() *term {
 	t := newTerm(g.env, g.config, g.node, &g.counters)
 	t.stops = &g.stops
@@ -131,7 +131,7 @@ func handleInTerm[Req any, P interface {
 	wire.Message
 }](g *Gate, method string, handler func(*term, core.Address, *Req, rpc.Responder)) {
 	rpc.HandleInline[Req, P](g.node, method, func(from core.Address, in *Req, r rpc.Responder) {
-		g.interim.Expire(g.env.Now()) // managers call all the time, so the board needs no timer
+		g.interim.Expire(g.env.Now()) // managers call all the time, so the interim totals need no expiry timer
 		if t := g.leading(); t != nil {
 			handler(t, from, in, r)
 		} else {

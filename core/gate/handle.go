@@ -29,11 +29,11 @@ type handle struct {
 
 	signal  core.Signal // wakes the driver
 	events  *core.Mailbox[queuedEvent]
-	entries *core.Mailbox[queuedEvent] // events of type job.Entries, which have their own bound and come second
+	entries *core.Mailbox[queuedEvent] // events of type job.Entries; they have their own bound and lower priority
 
 	view    atomic.Pointer[job.View]
-	level   atomic.Uint32 // backpressure.Level in force; set under mu
-	contact atomic.Int64  // job.Now.Contact
+	level   atomic.Uint32 // the current backpressure.Level; set under mu
+	contact atomic.Int64  // when a client was last in contact; see job.Now.Contact
 
 	// Guarded by mu.
 	specBytes int      // memory reserved for the specification; 0 once the job has ended
@@ -50,7 +50,7 @@ type handle struct {
 	logBytes atomic.Int64 // size of the job's push log, as the budget counts it; set under the lock
 }
 
-// queuedEvent is an event, and who waits for its response, if anybody does.
+// queuedEvent is an event, and the caller that waits for its response, if any.
 type queuedEvent struct {
 	event job.Event
 	from  asker
@@ -87,7 +87,7 @@ func (h *handle) request(event job.Event, r rpc.Responder) {
 	}
 }
 
-// answer is the response to a task of the gate.
+// answer receives the job's response on behalf of a task of the gate itself.
 type answer struct {
 	done *core.Latch
 	body wire.Message

@@ -25,8 +25,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// playExact plays a script once, in a World in which no task is delayed, so that it can expect exact times and numbers.
-// The gate keeps its jobs for an hour, and takes the given rare branches.
+// playExact runs a script once, in a World in which no task is delayed, so that the script can expect exact times and
+// numbers. The gate keeps its jobs for an hour, and takes the given rare branches.
 func playExact(t *testing.T, ledgered bool, change func(*Config), script exactScript, rare ...string) {
 	t.Helper()
 	simtest.CheckWith(t, once, func(r *check.Run) {
@@ -50,7 +50,7 @@ type exactScript func(r *check.Run, s *stage, disk *memory.Disk)
 const (
 	inMemory   = false
 	withLedger = true
-	// moment is enough for some messages, and much less than any interval.
+	// moment is long enough for a few messages to arrive, and much shorter than any interval of the gate.
 	moment = 20 * time.Millisecond
 )
 
@@ -67,13 +67,14 @@ func (s *stage) notify(method string, message wire.Message) {
 	s.sleep(moment)
 }
 
-// inGate starts f as a task of the gate, which it must be to wait for the gate's locks, and gives it a moment.
+// inGate starts f as a task on the gate's node, because only such a task may wait for the gate's locks. It then waits
+// briefly, so that f can run.
 func (s *stage) inGate(f func()) {
 	s.program.env.Go("test", f)
 	s.sleep(moment)
 }
 
-// submission returns one of a job in datacenter dc, with a target of its own.
+// submission returns the submission of a job in datacenter dc, with a target of its own.
 func submission(key string) *protocol.Submit {
 	spec := goodJob()
 	spec.Datacenters, spec.Workflows[0].Target.URL = []string{"dc"}, "http://"+key+"/"
@@ -88,7 +89,7 @@ func (s *stage) submitNow(in *protocol.Submit) string {
 	return submitted.Job
 }
 
-// incidents are things that go wrong while a job runs, with all that the log and the counters show of them.
+// incidents are things that go wrong while a job runs, each with the log records and counters that it must cause.
 var incidents = []struct {
 	name   string
 	happen func(s *stage, job string, disk *memory.Disk)
@@ -158,7 +159,7 @@ var incidents = []struct {
 		s.sleep(4500 * time.Millisecond)
 		other := new(hello("other", 1))
 		require.ErrorIs(s.run, s.send(protocol.MethodManagerRegister, other), rpc.Busy)
-		s.register(7) // The ledger has this one already.
+		s.register(7) // The ledger already has this manager.
 		after, _ := s.program.Commits()
 		require.EqualValues(s.run, 5, after-before, "it tries once a second")
 		disk.Faults.Full = 0

@@ -18,15 +18,15 @@ type StoredJob struct {
 	ID, Name string
 	State    protocol.JobState
 	Stored   time.Time    // when its state was written last, by the job's clock
-	Totals   stats.Counts // what was applied until then
-	Bytes    int          // of its records
+	Totals   stats.Counts // the requests that were counted until then
+	Bytes    int          // the size of the job's records
 
-	// Status is the status of the job when it is restored, without its counts and what it plans.
+	// Status is the status of the job when it is restored, without its counted and planned requests.
 	Status *protocol.JobStatus
 }
 
 // Inspect reads every job of a ledger as a gate would at its start, and changes nothing. It returns the jobs that it
-// could read, ordered by id, and an error that names the first one that it could not.
+// could read, ordered by id, and an error that names the first job that it could not read.
 func Inspect(l ledger.Ledger) (jobs []StoredJob, err error) {
 	all, err := store.Read(context.Background(), l)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// shelf keeps a result of ann and one of ben, each of which needs two messages.
+// shelf is a fake archive with one result of ann and one of ben. Each result needs two messages.
 type shelf struct{}
 
 func (shelf) List() []protocol.KeptResult {

@@ -7,9 +7,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 )
 
-// keys remembers which job each idempotency key names. Each team has its own keys, so several may have one name. A key
-// is forgotten when its job is, and no earlier than Config.KeyMemory after the submission. It is guarded by the term's
-// lock.
+// keys remembers which job each idempotency key names. Each team has its own keys, so several keys may have the same
+// name. A key is forgotten when its job is, and no earlier than Config.KeyMemory after the submission. It is guarded by
+// the term's lock.
 type keys []key
 
 type key struct {

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// leadership is which process leads a datacenter, and which ones did. It survives the gate if there is a ledger.
+// leadership records which manager process leads a datacenter, and which processes led it before. It survives the gate
+// if there is a ledger.
 type leadership struct {
 	store.Leader
 	earlier core.Instant // until then, managers that led before may respond to workers
@@ -28,8 +29,8 @@ const (
 	driftMargin = 10
 )
 
-// known returns the manager that leads a datacenter, or led it before the gate was restarted. It returns nil for a
-// datacenter without one.
+// known returns the manager that leads a datacenter, or led it before the gate was restarted. It returns nil if there
+// is no such manager.
 func (m *members) known(datacenter string) *manager {
 	if x := m.find(datacenter); x != nil {
 		return x
@@ -38,9 +39,10 @@ func (m *members) known(datacenter string) *manager {
 }
 
 // standsBy reports whether the sender of hello must wait because another manager leads its datacenter. The sender takes
-// over as soon as the leader leaves or is lost. It takes over at once if it is a new process in the leader's place, or
-// if the ledger has no place of the leader. It also does if the leader has not found this gate yet and workers wait
-// for the sender: after a gate failover, their load would stop before the leader counts as lost.
+// over as soon as the leader leaves or is lost. It takes over at once if it is a new process at the leader's place
+// (machine and address), or if the ledger has no place for the leader. It also takes over at once if the leader has not
+// found this gate yet and workers wait for the sender: after a gate failover, their load would stop before the leader
+// counts as lost.
 func (m *members) standsBy(hello *protocol.ManagerHello, now core.Instant) bool {
 	x := m.known(hello.Datacenter)
 	if x == nil || x.Boot == hello.Boot || x.Place == "" || x.leaving || now > m.lostAfter(x) {

@@ -24,7 +24,7 @@ func TestWhichManagerLeads(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		hello   protocol.ManagerHello
-		at      core.Instant // after the last message of the leader, boot 7 in place a
+		at      core.Instant // time since the last message of the leader, which has boot id 7 and place a
 		leaving bool
 		waits   bool
 	}{
@@ -47,7 +47,7 @@ func TestWhichManagerLeads(t *testing.T) {
 	require.False(t, m.standsBy(&hello, 0), "a leader that was stored without a place may be its earlier process")
 }
 
-func TestATermHasOneLeaderAndTheEarlierOnesStopAnsweringInTime(t *testing.T) {
+func TestATermHasOneLeaderAndEarlierLeadersStopRespondingInTime(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	x := m.register("a:1", helloFrom("a", 7), second)
 	require.Equal(t, uint64(1), x.Term)
@@ -73,7 +73,8 @@ func TestAHostNameAloneDoesNotShortenTheWait(t *testing.T) {
 	require.Equal(t, second+22*second, x.earlier)
 }
 
-// The manager that leads would know nothing of such a successor, and its result would never name the current attempts.
+// If a deposed manager could open a new attempt, the leading manager would know nothing of it, and its result would
+// never name the current attempts.
 func TestAManagerThatNoLongerLeadsClosesAndOpensNothing(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// slowLeases are leases that begin with the call, and are answered as late as the ledger answers readings.
+// slowLeases is a ledger whose lease begins when it is requested, but whose response is as slow as a read of the
+// ledger.
 type slowLeases struct{ leased }
 
 func (l *slowLeases) Lease(ctx context.Context, c ledger.Candidate, d time.Duration) (ledger.Candidate, error) {
@@ -26,8 +27,8 @@ func (l *slowLeases) Lease(ctx context.Context, c ledger.Candidate, d time.Durat
 	return holder, l.Read(ctx, func(string, []byte) error { return nil })
 }
 
-// Another gate may have the lease as soon as it ends by the ledger's clock, which started with the call.
-func TestALeaseCountsFromItsCallNotFromTheAnswer(t *testing.T) {
+// Another gate may get the lease as soon as it expires by the ledger's clock, which counts from the request.
+func TestALeaseCountsFromItsRequestNotFromTheResponse(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		lease, disk := &slowLeases{}, &memory.Disk{}
 		change := func(c *Config) { lease.Ledger, c.Ledger = c.Ledger, lease }

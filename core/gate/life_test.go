@@ -38,7 +38,7 @@ func (s *stage) beat(d time.Duration) {
 	}
 }
 
-func TestACancelIsTheEndOfAJobThatHasNotEnded(t *testing.T) {
+func TestACancellationDecidesTheStateOfAJobThatHasNotEnded(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.job().Job
@@ -46,7 +46,7 @@ func TestACancelIsTheEndOfAJobThatHasNotEnded(t *testing.T) {
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobCompleting, s.status(job).State)
 			require.Equal(r, protocol.JobCancelled, s.ended[0].State)
-			s.end(job, "wf") // it completed, after all: that is too late
+			s.end(job, "wf") // the workflow completes, but too late to change the job's state
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobCancelled, s.status(job).State)
 			require.Contains(r, s.status(job).Message, "cancelled: by its client")
@@ -116,7 +116,7 @@ func TestAClosedAttemptHasOneSuccessor(t *testing.T) {
 			require.EqualValues(r, 2, again.Attempt)
 			_, err = next("u")
 			require.ErrorIs(r, err, rpc.Conflict, "another has it")
-			// The first attempt's statement says nothing about the second.
+			// The result of the first attempt says nothing about the second attempt.
 			s.end(job, "wf")
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State)
@@ -198,7 +198,7 @@ func TestAfterItsPlanAClosedAttemptHasNoSuccessor(t *testing.T) {
 	})
 }
 
-func TestTheJobSaysWhatBecomesOfLostWorkers(t *testing.T) {
+func TestTheJobsPolicyDecidesWhatFollowsTheLossOfAWorker(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			for _, policy := range []protocol.LostPolicy{protocol.LostDegrade, protocol.LostFail} {
@@ -224,7 +224,7 @@ func TestTheJobSaysWhatBecomesOfLostWorkers(t *testing.T) {
 	})
 }
 
-// dependents makes a job of three workflows: login, and browse and order after it.
+// dependents makes a job of three workflows: login, and then browse and order, which depend on login.
 func dependents(spec *protocol.JobSpec) {
 	login := &spec.Workflows[0]
 	login.Name = "login"
@@ -252,7 +252,7 @@ func (s *stage) state(job, workflow string, end protocol.EndState, provided ...l
 	s.sleep(time.Second)
 }
 
-func TestAWorkflowStartsOnceThoseBeforeItHaveCompletedWithWhatTheyProvided(t *testing.T) {
+func TestAWorkflowStartsAfterItsDependenciesAndGetsTheirValues(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.submit("k", dependents).Job
@@ -269,7 +269,7 @@ func TestAWorkflowStartsOnceThoseBeforeItHaveCompletedWithWhatTheyProvided(t *te
 	})
 }
 
-func TestAWorkflowIsSkippedWhenOneBeforeItDidNotComplete(t *testing.T) {
+func TestAWorkflowIsSkippedWhenADependencyDidNotComplete(t *testing.T) {
 	for name, end := range map[string]protocol.EndState{
 		"failed": protocol.EndFailed, "lost all workers that ran it": protocol.EndLost,
 	} {
@@ -290,7 +290,7 @@ func TestAWorkflowIsSkippedWhenOneBeforeItDidNotComplete(t *testing.T) {
 	}
 }
 
-func TestWhatWasNotProvidedFailsTheWorkflowThatNeedsIt(t *testing.T) {
+func TestAMissingValueFailsTheWorkflowThatNeedsIt(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.submit("k", dependents).Job
@@ -328,7 +328,7 @@ func TestAReplacedManagerIsHandedWhatItsPredecessorHad(t *testing.T) {
 	})
 }
 
-func TestAJobThatFindsNoRoomShowsItsPlaceAndGoesInItsTurn(t *testing.T) {
+func TestAJobWithoutFreeCoresShowsItsQueuePositionAndStartsInTurn(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			s.full = true
@@ -391,7 +391,7 @@ func (s *stage) say(stream stats.Stream, number, before, n uint64) {
 	s.sleep(100 * time.Millisecond)
 }
 
-func TestADeadlineIsPutOffWhileThereIsProgress(t *testing.T) {
+func TestADeadlineIsExtendedWhileThereIsProgress(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
@@ -405,7 +405,7 @@ func TestADeadlineIsPutOffWhileThereIsProgress(t *testing.T) {
 			s.beat(3 * time.Second)
 			require.Equal(r, 11*time.Second, s.status(job).Deadline)
 			require.Len(r, s.extended, 2)
-			s.beat(4 * time.Second) // no progress since
+			s.beat(4 * time.Second) // there has been no progress since that extension
 			require.Equal(r, protocol.JobTimeout, s.status(job).State)
 			require.Equal(r, 11*time.Second, s.status(job).Deadline)
 		})
@@ -466,7 +466,8 @@ func TestUsersWhoPauseAreNotStuck(t *testing.T) {
 	})
 }
 
-// A manager corrects a start that is too early, but only if it has seen the plan begin.
+// A manager corrects a successor's starting point in the plan if it is too early, but only if it has seen the plan
+// begin.
 func TestEachSuccessorBeginsWhereThePlanIs(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playOn(r, &memory.Disk{}, nil, func(s *stage) {

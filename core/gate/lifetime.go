@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/role"
 )
 
-// begin starts the tasks of a term.
+// begin starts the tasks of a term, the time in which this gate leads.
 func (t *term) begin() {
 	t.env.Go("upkeep", t.keepUp)
 	t.env.Go("leave", t.leave)
@@ -27,10 +27,10 @@ func (t *term) begin() {
 // leaveCheckInterval is how often a gate checks during its shutdown whether it can stop.
 const leaveCheckInterval = 100 * time.Millisecond
 
-// leave waits for the shutdown request and then shuts the gate down: it accepts no new jobs, gives running jobs
-// time to end, cancels the rest, since they would not outlive the gate, and gives clients time to take their remaining
-// pushes. All of this takes at most Config.StopWithin. A gate with a ledger only stores its jobs: they continue when
-// it is started again.
+// leave waits for the shutdown request and then shuts the gate down. It accepts no new jobs, and gives running jobs
+// time to end. It cancels the jobs that do not end, since they would not outlive the gate, and gives clients time to
+// take their remaining pushes. All of this takes at most Config.StopWithin. A gate with a ledger only stores its jobs:
+// they continue when it is started again.
 func (t *term) leave() {
 	_ = t.env.NewSignal().Wait(t.life, core.Forever)
 	defer t.cancel()
@@ -58,7 +58,8 @@ func (t *term) leave() {
 	stop.Report(t.env, "")
 }
 
-// shutDownJobs tells every job of the shutdown. The function that it returns describes those that are not stored yet.
+// shutDownJobs tells every job of the shutdown. The function that it returns describes the jobs that are not stored
+// yet.
 func (t *term) shutDownJobs() (left func() string) {
 	var unanswered atomic.Int64
 	for _, d := range t.all() {
@@ -85,7 +86,7 @@ func (t *term) jobsLeft() string {
 	return fmt.Sprintf("%d jobs to end, the first is %s", len(jobs), jobs[0].ID)
 }
 
-// workLeft describes what has not ended, or has not reached its clients.
+// workLeft describes the jobs that have not ended, or whose results have not reached their clients.
 func (t *term) workLeft() string {
 	if what := t.jobsLeft(); what != "" {
 		return what

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-func TestAGateThatLeavesTakesNoJobsAndEndsThoseThatRun(t *testing.T) {
+func TestAGateThatShutsDownRefusesNewJobsAndEndsRunningJobs(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(c *Config) { c.StopWithin, c.CancelWait = 4*time.Second, time.Minute }, func(s *stage) {
 			job := s.job().Job
@@ -34,7 +34,7 @@ func TestAGateThatLeavesTakesNoJobsAndEndsThoseThatRun(t *testing.T) {
 	})
 }
 
-func TestAGateThatLeavesCancelsAJobWhoseQueueWasFull(t *testing.T) {
+func TestAGateThatShutsDownCancelsAJobWhoseQueueWasFull(t *testing.T) {
 	tick := job.Tick{}
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(c *Config) { c.StopWithin = 12 * time.Second }, func(s *stage) {

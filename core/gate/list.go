@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// answerList lists the newest jobs that the caller may see, as they are now: after a crash of the gate, a job can be
-// back in the state that the ledger has.
+// answerList lists the newest jobs that the caller may see. It shows their state in memory, which may not be stored
+// yet: after a crash of the gate, a job can be back in the state that the ledger has.
 func (t *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Responder) {
 	limit := int(in.Limit)
 	if limit == 0 || limit > protocol.MaxListed {
@@ -41,7 +41,7 @@ func (t *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Respon
 	r.Reply(&list)
 }
 
-// startsIn returns in how long waiting jobs will probably start, by id.
+// startsIn estimates the time until each waiting job starts, by job id.
 func (t *term) startsIn() map[string]time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -21,7 +21,7 @@ type members struct {
 	silence         time.Duration // minimum time without a message after which a manager counts as absent
 	managers        []*manager
 	leaders         map[string]job.Manager // what jobs know of the managers; never changed, only replaced
-	lastIncarnation uint64                 // incarnations given so far
+	lastIncarnation uint64                 // the number of incarnations (manager processes) registered so far
 	earlierTerms    uint64                 // upper bound of the terms that earlier gate processes have given out
 	stored          map[string]*manager    // by datacenter: managers in the ledger that have not registered here
 	before          []string               // the datacenters of the ledger when the gate began to lead
@@ -39,14 +39,15 @@ type manager struct {
 	heartbeat   time.Duration // interval of its heartbeats; 0 if it did not report one
 	level       backpressure.Level
 	cores, free uint32
-	edition     uint32           // of the jobs that it understands
+	edition     uint32           // the newest version of the job format that it understands
 	leaving     bool             // it accepts no new work
-	arrival     jobclock.Arrival // of its last heartbeat
+	arrival     jobclock.Arrival // when its last heartbeat arrived
 	profile     *job.ManagerProfile
 	absence     absence
 }
 
-// recordCores records the cores in a heartbeat. It returns true when a start may fit now that did not before.
+// recordCores records the cores in a heartbeat. It returns true when a queued workflow that did not fit before may fit
+// now.
 func (x *manager) recordCores(in *protocol.ManagerHeartbeat) bool {
 	better := in.Free > x.free || in.Cores != x.cores || in.Leaving != x.leaving
 	x.cores, x.free, x.leaving = in.Cores, in.Free, in.Leaving
@@ -67,9 +68,10 @@ func (m *members) search(datacenter string) (int, bool) {
 	})
 }
 
-// register records the hello of a new datacenter, of the same manager again, or of a successor with another boot
-// id. A successor gets a new incarnation, so that its result numbers are greater than its predecessor's. It returns
-// nil when there are as many datacenters as a job may name.
+// register records a manager's hello: the first hello of a datacenter, a repeated hello of the same manager, or the
+// hello of a successor with another boot id. A successor gets a new incarnation, so that its result numbers are greater
+// than its predecessor's. It returns nil for a new datacenter if there are already as many datacenters as a job may
+// name.
 func (m *members) register(from core.Address, hello protocol.ManagerHello, now core.Instant) *manager {
 	i, found := m.search(hello.Datacenter)
 	if !found && len(m.managers) == jobspec.MaxDatacenters {
@@ -97,7 +99,7 @@ func (m *members) register(from core.Address, hello protocol.ManagerHello, now c
 	return x
 }
 
-// publish replaces leaders by a copy that has a manager as it is now.
+// publish replaces m.leaders by a copy that has the current state of the manager x.
 func (m *members) publish(x *manager) {
 	leaders := map[string]job.Manager{}
 	maps.Copy(leaders, m.leaders)
@@ -107,9 +109,9 @@ func (m *members) publish(x *manager) {
 	m.leaders = leaders
 }
 
-// recordMessage records that a manager is alive, and its level. It returns nil when the datacenter is unknown or was
-// registered by another boot: then the sender has to register. changed reports whether the level of the datacenter
-// is a different one now.
+// recordMessage records that a manager is alive, and its backpressure level. It returns nil when the datacenter is
+// unknown or was registered with another boot id: then the sender has to register. changed reports whether the level of
+// the datacenter has changed.
 func (m *members) recordMessage(
 	dc string, boot uint64, level backpressure.Level, now core.Instant,
 ) (x *manager, changed bool) {
@@ -135,7 +137,7 @@ func (m *members) absentAfter(x *manager) core.Instant {
 	return x.lastMessage.Add(max(m.silence, 3*min(x.heartbeat, maxHeartbeat)))
 }
 
-// room returns what a datacenter has: nothing if its manager is absent or accepts no new work.
+// room returns the capacity of a datacenter, which is zero if its manager is absent or accepts no new work.
 func (m *members) room(datacenter string, now core.Instant) queue.Room {
 	x := m.find(datacenter)
 	if x == nil || x.leaving || now > m.absentAfter(x) {
@@ -144,7 +146,7 @@ func (m *members) room(datacenter string, now core.Instant) queue.Room {
 	return queue.Room{There: true, Cores: x.cores}
 }
 
-// levelOf returns the current level of a datacenter, which is NONE after a long silence of its manager.
+// levelOf returns the current backpressure level of a datacenter, which is NONE after a long silence of its manager.
 func (m *members) levelOf(datacenter string, now core.Instant) backpressure.Level {
 	x := m.find(datacenter)
 	if x == nil || now > m.absentAfter(x) {
@@ -179,10 +181,10 @@ func (m *members) expected(now core.Instant) string {
 	return ""
 }
 
-// returnWithin is how long a manager that is restarted, or whose gate is, may take to register again.
+// returnWithin is how long a manager may take to register again after it, or its gate, was restarted.
 const returnWithin = time.Minute
 
-// names returns the datacenters, in order, without those that were shut down.
+// names returns the datacenters, in order, except datacenters that were shut down.
 func (m *members) names(now core.Instant) (names []string) {
 	for _, x := range m.managers {
 		if !x.leaving || now <= m.absentAfter(x).Add(returnWithin) {

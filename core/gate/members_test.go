@@ -30,8 +30,8 @@ func TestAManagerKeepsItsIncarnationUntilItRestarts(t *testing.T) {
 	require.Equal(t, []string{"dc-a", "dc-b"}, m.names(second))
 }
 
-// Otherwise each later job for all datacenters would wait for it until its deadline.
-func TestADatacenterThatWasShutDownIsNotAmongAll(t *testing.T) {
+// Otherwise each later job for all datacenters would wait for that datacenter until the job's deadline.
+func TestAJobForAllDatacentersOmitsADatacenterThatWasShutDown(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	m.register("a:1", hello("dc-a", 7), 0)
 	m.register("b:1", hello("dc-b", 7), 0)
@@ -42,7 +42,7 @@ func TestADatacenterThatWasShutDownIsNotAmongAll(t *testing.T) {
 	require.Equal(t, []string{"dc-a", "dc-b"}, m.names(second*3600), "dc-a was not shut down, but lost")
 }
 
-func TestOnlyTheRegisteredBootIsHeard(t *testing.T) {
+func TestOnlyMessagesWithTheRegisteredBootIDCount(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	x, _ := m.recordMessage("dc-a", 7, backpressure.None, 0)
 	require.Nil(t, x, "nobody registered")

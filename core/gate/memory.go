@@ -10,14 +10,15 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// The parts of Config.Memory, as divisors, that the gate's queues and logs may take. What else a job needs - its
-// plan, its streams, the windows of its maximum age - is bounded by the bounds of a specification.
+// These constants divide Config.Memory among the gate's queues and logs: each may take Memory divided by its constant.
+// The rest of a job's memory (its plan, its workers' streams, the windows that may still change) is bounded by the
+// limits on a job's specification.
 const (
 	logShare     = 32 // the replay log of one job
 	logsShare    = 4  // all replay logs
 	specsShare   = 4  // the specifications of all jobs that have not ended
 	entriesShare = 16 // entries that wait for the jobs' tasks
-	windowsShare = 16 // the windows that one job holds, beyond those that may still change
+	windowsShare = 16 // the windows that one job holds, besides the windows that may still change
 	pushingShare = 16 // pushes on their way to all clients
 )
 
@@ -52,7 +53,7 @@ func (b *budget) fill() float64 { return float64(b.used.Load()) / float64(b.limi
 
 // budgets are the memory budgets of a gate.
 type budgets struct {
-	logs        budget      // may be exceeded until they are trimmed
+	logs        budget      // may be exceeded until the logs are trimmed
 	trim        core.Signal // wakes the task that trims the logs
 	specs       budget
 	entries     budget
@@ -91,7 +92,7 @@ func (b *budgets) admitJob(size, maxActive int) error {
 	return nil
 }
 
-// restoreJob is admitJob for a job of the ledger, even if that is more than the gate would accept now.
+// restoreJob is like admitJob for a job from the ledger, but reserves the room even if that exceeds the budget.
 func (b *budgets) restoreJob(size int) {
 	b.active++
 	b.specs.used.Add(int64(size))
@@ -103,8 +104,8 @@ func (b *budgets) endJob(size int) {
 	b.specs.release(size)
 }
 
-// maxHeld returns how many windows a job may hold: those that may still change, and as many more as fit in its
-// share of memory. The latter are held only when pushes are withheld.
+// maxHeld returns how many windows a job may hold: the windows that may still change, and as many more as fit in its
+// share of memory. The additional windows are needed only while backpressure withholds pushes.
 func maxHeld(config stats.Config, spec *protocol.JobSpec, memory int64) uint32 {
 	age := config.MaximumAge + config.DriftTolerance + config.ClosingTolerance
 	changing := 2*int64(age/max(config.Size, time.Millisecond)) + stats.FewestHeld

@@ -28,7 +28,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// once is for tests of sizes, which no interleaving affects.
+// once runs a single seed. It is for tests of sizes, which no interleaving affects.
 var once = simtest.Options{Seeds: 1, Probed: -1}
 
 // fillLog adds about the given number of bytes to a job's log.
@@ -110,7 +110,7 @@ func TestSpecificationsOfJobsThatHaveNotEndedAreBounded(t *testing.T) {
 	})
 }
 
-func TestAFloodOfJobsIsRefusedAndWhatIsCriticalPasses(t *testing.T) {
+func TestAFloodOfJobsIsRefusedAndCriticalRequestsPass(t *testing.T) {
 	simtest.CheckWith(t, once, func(r *check.Run) {
 		play(r, func(c *Config) { c.ActiveJobs = 100 }, func(s *stage) {
 			s.register(7)

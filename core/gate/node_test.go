@@ -21,29 +21,30 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// few seeds are enough to test the thin tasks. The scenarios test the protocol.
+// few sets a small number of seeds. That is enough here, because the gate's tasks have little logic, and package
+// scenarios tests the protocol.
 var few = simtest.Options{Seeds: need.Of(6, 20)}
 
 const gateAt = core.Address("g:1")
 
-// stage is a gate, and a peer whose script plays both manager and client.
+// stage is a test fixture: a gate, and a scripted peer that acts as both manager and client.
 type stage struct {
-	term    uint64 // in the response to the last registration
+	term    uint64 // the manager's term in the response to the last registration
 	run     *check.Run
 	gate    *sim.Node
 	peer    *sim.Node
 	seen    roletest.Recorder
-	failure error // that Run may return
-	program *Gate // that the node runs
+	failure error // the error that Run may return
+	program *Gate // the gate that the node runs
 	env     core.Env
 	node    *rpc.Node
 
-	pushed []uint64     // numbers, in order of arrival
-	deaf   bool         // pushes are not answered
-	before func()       // runs before the next pushes are answered
-	states []fact.State // of the gate's jobs
+	pushed []uint64     // push numbers, in order of arrival
+	deaf   bool         // pushes get no response
+	before func()       // runs before the response to the next pushes
+	states []fact.State // the state changes of the gate's jobs
 	closes []fact.StreamClosed
-	ends   []fact.Ended // results
+	ends   []fact.Ended // the results of the gate's jobs
 
 	// The gate's requests to the datacenter.
 	dispatched     []protocol.Dispatch
@@ -51,23 +52,23 @@ type stage struct {
 	adopted        []protocol.Adopt
 	extended       []protocol.Extend
 	marks          []protocol.Mark
-	unanswered     int    // how many adoption requests get no answer
-	dispatchesLost int    // how many dispatches get no answer
-	dispatchesFail bool   // they get an error at once, instead
-	holder         string // the job that has all cores since a dispatch of it got no answer
-	endRefusal     error  // of all messages that a job has ended
-	refusal        error  // of all dispatches
+	unanswered     int    // how many adoption requests get no response
+	dispatchesLost int    // how many dispatches get no response
+	dispatchesFail bool   // those dispatches get an error at once instead
+	holder         string // the job that holds all cores since its dispatch got no response
+	endRefusal     error  // the response to every message that a job has ended
+	refusal        error  // the response to every dispatch
 	full           bool   // the datacenter has no room
-	fullFrom       uint64 // datacenters whose manager has this incarnation, or a later one, have none; 0: all have
+	fullFrom       uint64 // datacenters whose manager has at least this incarnation have no room; 0: all have room
 	cancelled      bool   // the datacenter knows that the job was cancelled
 	hesitates      func() // runs before a refusal for lack of room; nil: the refusal is sent at once
 
-	waits []fact.StartQueued // of jobs that had ended
+	waits []fact.StartQueued // StartQueued facts about jobs that had already ended
 
-	final *protocol.JobResult // the newest that was pushed
+	final *protocol.JobResult // the newest result that was pushed
 
-	batches      int  // of pushes
-	takesNothing bool // pushes get a response that confirms none
+	batches      int  // the number of batches of pushes
+	takesNothing bool // pushes get a response that confirms no push
 
 	observe func(event any) // is called with every fact; may be nil
 }
@@ -75,7 +76,7 @@ type stage struct {
 // play runs a script against a gate.
 func play(r *check.Run, change func(*Config), script func(s *stage)) { playOn(r, nil, change, script) }
 
-// playOn runs a script against a gate with a ledger on a disk; nil: it has none.
+// playOn runs a script against a gate with a ledger on a disk. If disk is nil, the gate has no ledger.
 func playOn(r *check.Run, disk *memory.Disk, change func(*Config), script func(s *stage)) {
 	(&stage{}).play(r, sim.Config{}, disk, change, script)
 }
@@ -224,7 +225,7 @@ func (s *stage) takeMarks(_ core.Address, in *protocol.Marks, _ rpc.Responder) {
 	s.marks = append(s.marks, in.Marks...)
 }
 
-// refuse answers that there is no room.
+// refuse responds that there is no room.
 func (s *stage) refuse(r rpc.Responder) {
 	if s.hesitates == nil {
 		r.Fail(rpc.Errorf(rpc.Busy, "no room"))

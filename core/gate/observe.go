@@ -14,14 +14,14 @@ import (
 // JobReport is what a gate knows of a job.
 type JobReport struct {
 	Name     string
-	Owner    string // the client by its certificate; empty without one
-	Team     string // of Owner when it submitted the job; empty without a policy
+	Owner    string // the client's name in its certificate; empty without certificates
+	Team     string // the team of Owner when it submitted the job; empty without a policy
 	Status   protocol.JobStatus
 	Measures stats.Measures // response times and delays so far
-	// Totals is what was applied so far, by datacenter and workflow.
+	// Totals is what was counted so far, by datacenter and workflow.
 	Totals []stats.Total
-	// Workflows are the workflows of the job. They have no requests, but the names and tags of their steps. They must
-	// not be changed.
+	// Workflows are the workflows of the job, without request definitions, but with the names and tags of their steps.
+	// They must not be changed.
 	Workflows []protocol.WorkflowSpec
 }
 
@@ -47,8 +47,8 @@ func (g *Gate) MaySee(client, jobOwner, jobTeam string) bool {
 	return g.config.permit(owner{jobOwner, jobTeam}, &core.Peer{Name: client, Role: "client"}, ShareLook) == nil
 }
 
-// StandsBy says who leads in place of this gate, or that none does. It is empty while this one leads. Any goroutine may
-// call it.
+// StandsBy returns a text that says which gate leads instead of this gate, or that no gate leads. It is empty while
+// this gate leads. Any goroutine may call it.
 func (g *Gate) StandsBy() string {
 	if g.election == nil || g.leading() != nil {
 		return ""
@@ -74,8 +74,8 @@ func (g *Gate) Ready() error {
 	return nil
 }
 
-// Commits returns how often the gate has written to its ledger, also in vain, and how long that took in all. Any
-// goroutine may call it.
+// Commits returns how often the gate has written to its ledger, including failed writes, and how long that took in
+// total. Any goroutine may call it.
 func (g *Gate) Commits() (number uint64, took time.Duration) {
 	w := &g.counters.commits
 	return w.number.Load(), time.Duration(w.nanoseconds.Load())
@@ -90,8 +90,7 @@ func (g *Gate) Ended() map[protocol.JobState]uint64 {
 	return ended
 }
 
-// MaxWait returns for how long the job that was submitted first, of those that have not started, has waited. Any
-// goroutine may call it.
+// MaxWait returns how long the oldest job that has not started has waited. Any goroutine may call it.
 func (g *Gate) MaxWait() time.Duration {
 	for _, d := range g.leading().all() {
 		if d.state() < protocol.JobRunning {
@@ -165,7 +164,7 @@ func (g *Gate) EndedJobs() (ended []EndedJob) {
 type DatacenterReport struct {
 	Name        string
 	Manager     core.Address
-	Cores, Free uint32 // of its workers, as the manager last reported; 0 while it is absent
+	Cores, Free uint32 // the cores of its workers, as the manager last reported; 0 while the manager is absent
 	Leaving     bool   // it accepts no new work
 }
 

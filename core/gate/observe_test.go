@@ -57,7 +57,7 @@ func TestAGateThatStandsByIsReadyWhileItsLedgerAnswers(t *testing.T) {
 	})
 }
 
-func TestJobsAreCountedByStateAndTheMaxWaitIsThatOfTheOldestThatHasNotStarted(t *testing.T) {
+func TestJobsAreCountedByStateAndMaxWaitFollowsTheOldestWaitingJob(t *testing.T) {
 	simtest.CheckWith(t, once, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			s.job()

@@ -5,13 +5,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// Sharing is what clients may do with jobs that others have submitted. Each level includes those before it.
+// Sharing is what clients may do with jobs that other clients have submitted. Each level includes the lower levels.
 type Sharing uint8
 
 const (
-	ShareNothing Sharing = iota // they can neither look at them nor cancel them
-	ShareLook                   // they can follow them, and see their status
-	ShareCancel                 // they can cancel them, and change their load
+	ShareNothing Sharing = iota // clients can neither see nor cancel other clients' jobs
+	ShareLook                   // clients can follow such jobs, and see their status
+	ShareCancel                 // clients can cancel such jobs, and change their load
 )
 
 // ownerOf returns the name to which a job of this peer belongs; without certificates it is empty.
@@ -25,10 +25,10 @@ func ownerOf(peer *core.Peer) string {
 // owner is who a job belongs to.
 type owner struct {
 	client string // empty if the cluster had no certificates
-	team   string // of the client when it submitted the job; empty if the gate had no policy, or did not record it
+	team   string // the client's team at submission; empty if the gate had no policy, or did not record the team
 }
 
-// groupOf returns the group of an owner's job. A job stays with its team when its client moves to another one.
+// groupOf returns the group of an owner's job. A job stays with its team when its client moves to another team.
 func (c *Config) groupOf(o owner) string {
 	if c.Policy != nil && o.team != "" {
 		return o.team
@@ -46,8 +46,8 @@ func (c *Config) isOwn(o owner, client string) bool {
 	return group != "" && group == c.rightsOf(client).Group
 }
 
-// permit returns why a peer may not use a job, if that needs this level of sharing. Everybody may use jobs from before
-// the cluster had certificates, and gates may use all.
+// permit returns an error if a peer may not use a job in a way that needs the given level of sharing. Everybody may use
+// jobs from before the cluster had certificates, and gates may use all jobs.
 func (c *Config) permit(o owner, peer *core.Peer, needed Sharing) error {
 	switch {
 	case peer == nil, peer.Role != "client", c.SharedJobs >= needed, c.isOwn(o, peer.Name), c.rightsOf(peer.Name).All:

@@ -22,7 +22,7 @@ func TestAJobBelongsToWhoSubmittedIt(t *testing.T) {
 		{"ann", ben, ShareNothing, false, false},
 		{"ann", ben, ShareLook, true, false},
 		{"ann", ben, ShareCancel, true, true},
-		{"ann", gate, ShareNothing, true, true}, // its pages show all jobs
+		{"ann", gate, ShareNothing, true, true}, // a gate's web pages show all jobs
 		{"ann", nil, ShareNothing, true, true},  // no certificates
 		{"", ben, ShareNothing, true, true},
 	} {

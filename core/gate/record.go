@@ -48,10 +48,10 @@ func (m *members) updateProfile(x *manager, in *protocol.ManagerHeartbeat) {
 	}
 }
 
-// absence is a time in which a manager, the ledger or the gate itself was absent. It is zero if there was none.
+// absence is an interval in which a manager, the ledger or the gate itself was absent. The zero value means no absence.
 type absence struct{ from, until core.Instant }
 
-// covers reports whether another absence lies within a, but for a margin at both ends.
+// covers reports whether another absence lies within a, allowing for a margin at both ends.
 func (a absence) covers(other absence, margin time.Duration) bool {
 	return a != absence{} && other.from >= a.from.Add(-margin) && other.until <= a.until.Add(margin)
 }
@@ -92,7 +92,7 @@ func (m *members) recordReturn(x *manager, now core.Instant) {
 	}
 }
 
-// addConditions adds to a moment what the incident record needs to know of the gate, its ledger and the job's managers.
+// addConditions adds to now what the incident record needs to know of the gate, its ledger and the job's managers.
 // Called under the lock.
 func (h *handle) addConditions(now *job.Now) {
 	at := func(t core.Instant) stats.Time { return h.clock.At(time.Duration(t)) }
@@ -113,8 +113,8 @@ func (h *handle) addConditions(now *job.Now) {
 	now.PredecessorSeen, now.Silent = at(h.members.began.Add(-h.members.vacancy)), h.silences()
 }
 
-// silences returns the managers of the job that are absent, or have returned since its last step. A manager is not
-// silent while the gate itself stalls. Called under the lock.
+// silences returns the managers of the job that are absent, or have returned since the job's last step. A manager does
+// not count as silent while the gate itself stalls. Called under the lock.
 func (h *handle) silences() (silent []job.Silence) {
 	now := h.env.Now()
 	for _, name := range h.Datacenters {

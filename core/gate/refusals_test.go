@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// A gate that reserved a little at each refusal would refuse everything after a day.
-func TestARefusedSubmissionTakesNothing(t *testing.T) {
+// A gate that leaked a little of a budget at each refusal would refuse everything after a day.
+func TestARefusedSubmissionUsesNoBudget(t *testing.T) {
 	for _, refusal := range []struct {
 		why   string
 		cause func(g *term, in *protocol.Submit, owner *string)

@@ -42,8 +42,8 @@ func (t *term) register(from core.Address, in *protocol.ManagerHello, r rpc.Resp
 }
 
 // answerHello responds to a manager's hello once the ledger records which manager leads, because the same manager must
-// lead after a restart of the gate. outlived is the boot id of the manager that led when the sender answered a ping, or
-// 0.
+// lead after a restart of the gate. outlived is the boot id of the manager that led when the sender responded to a
+// ping, or 0.
 func (t *term) answerHello(from core.Address, in *protocol.ManagerHello, r rpc.Responder, outlived uint64) {
 	answer, unstored, err := t.admitManager(r.Caller(), in, outlived)
 	var rival rivalError
@@ -80,7 +80,8 @@ func (t *term) answerHello(from core.Address, in *protocol.ManagerHello, r rpc.R
 	}
 }
 
-// rivalError means that a manager must respond to a ping before it replaces the manager of another boot.
+// rivalError means that a manager must respond to a ping before it replaces a manager with another boot id. The ping
+// proves that its hello is not a late message of a crashed process.
 type rivalError struct{ boot uint64 }
 
 func (e rivalError) Error() string { return fmt.Sprintf("the manager of boot %d leads", e.boot) }
@@ -108,7 +109,7 @@ func (t *term) admitManager(
 	}
 	t.refreshLevels(now)
 	if x.level > backpressure.None {
-		t.upkeep.Notify() // a level that had expired applies again, and needs a new timer
+		t.upkeep.Notify() // a backpressure level that had expired applies again, and needs a new timer
 	}
 	x.Earlier = max(x.earlier.Sub(now), 0)
 	answer.Incarnation, answer.Term, answer.Earlier = x.incarnation, x.Term, x.Earlier
@@ -170,20 +171,20 @@ func (t *term) heartbeat(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Re
 	r.Reply(answer)
 }
 
-// recordMessage records that a manager is alive, and its level. It returns nil if the sender has to register. Called
-// under the lock.
+// recordMessage records that a manager is alive, and its backpressure level. It returns nil if the sender has to
+// register. Called under the lock.
 func (t *term) recordMessage(datacenter string, boot uint64, level backpressure.Level) *manager {
 	now := t.env.Now()
 	x, changed := t.members.recordMessage(datacenter, boot, level, now)
 	if changed {
 		t.refreshLevels(now)
-		t.upkeep.Notify() // its expiry has changed, too
+		t.upkeep.Notify() // the level's expiry time has changed, too
 	}
 	return x
 }
 
-// inboundLevel returns the level of the gate's own queues, for its managers: the level of the fullest queue, or of
-// the memory that all queues share. Called under the lock.
+// inboundLevel returns the backpressure level that the gate reports to its managers: the level of its fullest queue, or
+// of the memory that all queues share. Called under the lock.
 func (t *term) inboundLevel() backpressure.Level {
 	fill := t.budgets.entries.fill()
 	for _, d := range t.order {

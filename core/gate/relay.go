@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// relay splits a manager's relay by job, and queues each part for its job. The entries of all workers are in one part,
-// because each part costs the job a merge. It never waits.
+// relay handles a manager's message with the reports of its workers. It splits the reports by job, and queues each part
+// for its job. The entries of all workers are in one part, because each part costs the job a merge. It never waits.
 func (t *term) relay(_ core.Address, in *protocol.Relay, r rpc.Responder) {
 	var known bool
 	t.locked(func() { known = t.recordMessage(in.Datacenter, in.Boot, in.Level) != nil })

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// Clients learn of the end only when the ledger has it, so the time for which a job is kept begins then.
+// Clients learn of the job's end only when the ledger has it, so the job's retention time begins then.
 func TestAJobThatEndsWhileNothingCanBeStoredIsKeptForItsClients(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -63,7 +63,7 @@ func TestAGateForgetsAJobOnlyWhenItsRecordsAreRemoved(t *testing.T) {
 func TestAJobIsKeptUntilItsLastRevisionIsDelivered(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) { // it keeps jobs for 2 s
+		playOn(r, disk, nil, func(s *stage) { // the gate keeps jobs for 2 s
 			job := s.job().Job
 			s.subscribe(job)
 			s.cancel(job)

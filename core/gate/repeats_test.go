@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// A manager repeats whatever was not answered, also when the gate was restarted meanwhile, and each report must take
-// effect once.
+// A manager repeats every request that got no response, also when the gate was restarted meanwhile. Each report must
+// take effect only once.
 func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playOn(r, &memory.Disk{}, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
@@ -57,7 +57,7 @@ func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
 				require.Equal(r, uint32(2), next.Attempt)
 			})
 			closing.Stream.Attempt, closing.Worker, closing.Incarnation = 2, "v", 3
-			closing.Stopped = true // it sent nothing
+			closing.Stopped = true // the worker has sent nothing
 			_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, closing)
 			require.NoError(r, err)
 			twice(func(again bool) {

@@ -15,10 +15,11 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// incarnationBits is the number of bits for the managers that register at one process of a gate.
+// incarnationBits is the number of low bits of a manager's incarnation that count the registrations at one gate
+// process. The higher bits hold the ledger's fencing token.
 const incarnationBits = 32
 
-// claim makes the gate the owner of its ledger, and restores what that holds. The jobs continue when the term begins.
+// claim makes the gate the owner of its ledger, and restores the ledger's jobs. They continue when the term begins.
 func (t *term) claim(l ledger.Ledger) (err error) {
 	if t.writer, err = store.Claim(t.ctx, t.env, l); err != nil {
 		return err

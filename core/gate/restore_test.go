@@ -106,7 +106,7 @@ func TestALedgerOfALaterFormatIsRefused(t *testing.T) {
 	})
 }
 
-// The memory from which a gate reads its ledger belongs to the ledger, which uses it again.
+// The ledger reuses the buffers in which it returns records, so the gate must not keep references to them.
 func TestARestartedGateSendsRequestsAsTheyWereSubmitted(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playOn(r, &memory.Disk{}, nil, func(s *stage) {
@@ -123,7 +123,8 @@ func TestARestartedGateSendsRequestsAsTheyWereSubmitted(t *testing.T) {
 	})
 }
 
-// When a gate is killed right after a cancellation, its manager may not know of it, and has measurements to deliver.
+// When a gate is killed right after a cancellation, its manager may not know of the cancellation, and has measurements
+// to deliver.
 func TestARestartedGateEndsACancelledJobInItsDatacenters(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		returnsLate := check.Draw(r, "the manager returns late", false, true)
@@ -167,7 +168,8 @@ func (l recordsOf) Read(_ context.Context, each func(string, []byte) error) (err
 	return err
 }
 
-// Otherwise a gate that is restarted in between continues the ended job at a target that another job has by then.
+// Otherwise a gate that is restarted in between would continue the ended job, at a target that another job is using by
+// then.
 func TestATargetIsFreeOnlyWhenTheLedgerHasTheEndOfItsJob(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{Faults: memory.Faults{Latency: 100 * time.Millisecond}}
@@ -195,8 +197,8 @@ func pushesOn(disk *memory.Disk, job string) (n int) {
 	return n
 }
 
-// The state names the checkpoint from which a restarted gate continues. A push may be all that has changed: here, of a
-// job that has moved up in the queue.
+// The job's state record names the checkpoint from which a restarted gate continues. It must be written even if only a
+// push was added, as here for a job that has moved up in the queue.
 func TestARestartedGateContinuesFromTheLastCheckpoint(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -229,7 +231,7 @@ func TestARestartedGateContinuesFromTheLastCheckpoint(t *testing.T) {
 	})
 }
 
-// Workers ignore a manager of a smaller term than the one they followed last.
+// Workers ignore a manager whose term is lower than the last term that they have followed.
 func TestTheTermsOfADatacenterWithoutJobsGrowAcrossRestarts(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playOn(r, &memory.Disk{}, nil, func(s *stage) {
@@ -319,11 +321,11 @@ func TestAJobThatCannotBeReadStaysInTheLedgerAndStopsNoOther(t *testing.T) {
 	})
 }
 
-// The job ends with what its datacenters have, which they can only deliver when the gate is back.
+// The job ends with the results of its datacenters, which they can deliver only when the gate is back.
 func TestADeadlineThatPassesWithoutAGateLosesNoResult(t *testing.T) {
 	for _, c := range []struct {
 		name      string
-		load      protocol.EndState // how it ended; unknown: its datacenter does not return
+		load      protocol.EndState // how the load ended; unknown: its datacenter does not return
 		dependent bool              // another workflow waits for the first
 		expected  protocol.JobState
 	}{
@@ -362,7 +364,7 @@ func TestADeadlineThatPassesWithoutAGateLosesNoResult(t *testing.T) {
 	}
 }
 
-// Also one that arrives while the ledger removes the job.
+// This includes a request that arrives while the job is being removed from the ledger.
 func TestEveryRequestAboutAJobThatIsForgottenIsAnswered(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{Faults: memory.Faults{Latency: 300 * time.Millisecond}}
@@ -384,7 +386,7 @@ func TestEveryRequestAboutAJobThatIsForgottenIsAnswered(t *testing.T) {
 	})
 }
 
-func TestAJobForAllDatacentersWaitsForThoseThatTheLedgerHas(t *testing.T) {
+func TestAJobForAllDatacentersWaitsForTheDatacentersInTheLedger(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		returns := check.Draw(r, "the second datacenter returns", true, false)
 		playOn(r, &memory.Disk{}, nil, func(s *stage) {
@@ -408,7 +410,7 @@ func TestAJobForAllDatacentersWaitsForThoseThatTheLedgerHas(t *testing.T) {
 				datacenters = 2
 			} else {
 				waited := time.Second
-				for range 8 { // A client has ten tries.
+				for range 8 { // A client makes up to ten attempts.
 					var busy *rpc.RemoteError
 					if errors.As(err, &busy) {
 						s.sleep(busy.RetryAfter)

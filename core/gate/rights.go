@@ -18,7 +18,7 @@ type Policy interface {
 	Rights(client string) Rights
 }
 
-// groupPolicy is the optional method of a Policy.
+// groupPolicy has the optional method of a Policy.
 type groupPolicy interface {
 	GroupRights(group string) (rights Rights, known bool)
 }
@@ -32,10 +32,11 @@ type Rights struct {
 	All bool
 	// MaxPriority is the highest priority of its jobs: 0 to protocol.MaxPriority.
 	MaxPriority uint32
-	// Jobs and Rate are the budget of the group: jobs that have not ended, and the requests or iterations a second that
-	// these plan. 0: no bound.
+	// Jobs and Rate are the budget of the group: the number of its jobs that have not ended, and the requests or
+	// iterations a second that these jobs plan. 0: no bound.
 	Jobs, Rate uint32
-	// Datacenters lists what the client's jobs may name, and is the default for jobs that name none; nil: all.
+	// Datacenters lists the datacenters that the client's jobs may name, and is the default for jobs that name none;
+	// nil: all.
 	Datacenters []string
 	// Check returns why the client may not submit a job, for another reason; nil allows every job. It may add
 	// restrictions to the job, which runs as Check leaves it.
@@ -85,7 +86,7 @@ func (r *Rights) check(spec *protocol.JobSpec) error {
 	return nil
 }
 
-// limitText says where a bound of a client's budget is set.
+// limitText tells the user where a bound of a client's budget is configured.
 func (c *Config) limitText(flag string) string {
 	if c.Policy != nil {
 		return "by the gate's policy"

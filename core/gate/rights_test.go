@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// teams is a policy: ann and ben are shop, eva is ads, and root sees everything.
+// teams is a policy: ann and ben are in the team shop, eva is in the team ads, and root sees everything.
 type teams struct{}
 
 func (teams) Rights(client string) Rights {

@@ -14,15 +14,15 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// rules are the invariants of a term. They are nil in production.
+// rules are the invariants of a term, the time in which a gate leads. They are nil in production.
 type rules struct {
 	*duty.Rules
 	t     *term
 	calls *duty.Calls
 
-	config    Config               // as the term began
-	lastOrder uint64               // of the job that was accepted last
-	granted   protocol.NextAttempt // the latest request for which a successor was opened
+	config    Config               // the configuration when the term began
+	lastOrder uint64               // the position in the order of acceptance of the job that was accepted last
+	granted   protocol.NextAttempt // the latest request for which a successor attempt was opened
 }
 
 func newRules(t *term) *rules {
@@ -39,7 +39,7 @@ func newRules(t *term) *rules {
 	return r
 }
 
-// beliefs lists what the gate believes about its managers.
+// beliefs lists what the gate's state says about its managers, so that package duty can check it against the messages.
 func (r *rules) beliefs() {
 	e := &r.calls.Evidence
 	for _, x := range r.t.members.managers {

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// maxReason bounds the bytes of the reason for a cancel.
+// maxReason bounds the bytes of the reason for a cancellation.
 const maxReason = 1024
 
 // findFor returns the job that a client's request is about. If the job is unknown or unreadable, or the client lacks
@@ -27,7 +27,7 @@ func (t *term) findFor(r rpc.Responder, id, method string) *driver {
 	return nil
 }
 
-// isPermitted reports whether a client may call a method about a job of an owner. If not, it is refused.
+// isPermitted reports whether a client may call a method about a job of an owner. If not, it refuses the request.
 func (t *term) isPermitted(r rpc.Responder, of owner, id, method string) bool {
 	needed := ShareLook
 	if method == protocol.MethodCancel || method == protocol.MethodChange {
@@ -86,8 +86,8 @@ func (t *term) cancelJob(_ core.Address, in *protocol.Cancel, r rpc.Responder) {
 	}
 }
 
-// stopUnreadable handles a client's request to cancel a job that the gate cannot read: all managers stop its load, as
-// far as they have any. The job does not end: only a gate that can read it can end it.
+// stopUnreadable handles a client's request to cancel a job that the gate cannot read: all managers stop whatever load
+// of the job they run. The job does not end: only a gate that can read it can end it.
 func (t *term) stopUnreadable(id string, r rpc.Responder) {
 	if !t.isPermitted(r, t.unreadable[id].owner, id, protocol.MethodCancel) {
 		return

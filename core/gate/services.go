@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// services is what the jobs of a term share: the network, the ledger, the managers, the queue and the memory.
+// services is what all jobs share while a gate leads: the network, the ledger, the managers, the queue and the memory.
 type services struct {
 	env      core.Env
 	ctx      context.Context // outlives the shutdown request, until everything is finished
@@ -32,10 +32,10 @@ type services struct {
 	members members
 	queue   queue.Queue
 	// For incident records.
-	stall         absence      // the latest time in which this process did not run
-	stopRequested core.Instant // when its shutdown was requested; 0: it was not
+	stall         absence      // the latest interval in which this process did not run
+	stopRequested core.Instant // when its shutdown was requested; 0: never
 
-	ledgerOutage absence // the latest time before the term in which the shared ledger did not respond; never changed
+	ledgerOutage absence // the shared ledger's latest outage before the term; never changed
 }
 
 // locked calls f under the lock.
@@ -66,8 +66,8 @@ var (
 	errLeaseEnded = errors.New("the gate's lease may have ended")
 )
 
-// callManager calls a datacenter's manager until it responds, even with a refusal, or again returns false. Each try
-// goes to the manager of that moment, with the request of that moment.
+// callManager calls a datacenter's manager until it responds, even with a refusal, or the function again returns false.
+// Each attempt goes to the current manager, with a freshly built request.
 func (s *services) callManager(
 	ctx context.Context, datacenter, method string, request func() wire.Message, again func(failed int) bool,
 ) error {
@@ -101,7 +101,7 @@ func largePartsOf(adoption wire.Message) (targets []wire.Message) {
 	return targets
 }
 
-// asker is who waits for a response: a peer, or a task of the gate.
+// asker is a caller that waits for a response: a peer, or a task of the gate.
 type asker interface {
 	Reply(wire.Message)
 	Fail(error)
@@ -114,8 +114,8 @@ func (s *services) deny(id string, to asker) {
 	}
 }
 
-// relayer is a manager that has relayed entries. Its responses are marks, sent one way: if they are lost, the entries
-// are sent again, and acknowledged again.
+// relayer is a manager that has relayed its workers' entries of measurements. It gets marks, which acknowledge the
+// entries, as one-way messages: if they are lost, the entries are sent again, and acknowledged again.
 type relayer struct {
 	*services
 	address core.Address // the manager's process address; its name may be shared with another process

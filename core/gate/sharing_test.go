@@ -17,7 +17,7 @@ import (
 )
 
 // What a client may do with a job depends on who has submitted it, whatever the gate has noted about it.
-func TestClientsDoWithJobsOfOthersWhatTheGateShares(t *testing.T) {
+func TestSharedJobsLimitsWhatClientsMayDoWithOtherClientsJobs(t *testing.T) {
 	nothing := "status: not permitted, follow: not permitted, listed: 0, cancel: not permitted"
 	for sharing, want := range map[Sharing]string{
 		ShareNothing: nothing,

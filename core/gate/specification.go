@@ -27,7 +27,8 @@ func (c *Config) complete(spec protocol.JobSpec) (protocol.JobSpec, error) {
 	return spec, nil
 }
 
-// stepPauses returns how long the last iterations of all workflows pause together after their plans have ended.
+// stepPauses returns the sum, over all workflows, of the pauses that their last iterations may make after their plans
+// have ended.
 func stepPauses(workflows []protocol.WorkflowSpec) (sum time.Duration) {
 	for i := range workflows {
 		if iteration := workflows[i].Target.Iteration; iteration != nil {

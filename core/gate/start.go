@@ -24,8 +24,9 @@ const (
 	maxUnanswered = time.Minute
 )
 
-// starter is the task that waits in the queue for a start, and asks the datacenters for their splits. It reports all of
-// that to the job, as events.
+// starter is the task of one start, a set of workflows that begin together. It waits in the queue, and then asks the
+// datacenters for their splits: how they divide the load over their workers. It reports all of that to the job, as
+// events.
 type starter struct {
 	*handle
 	start      *job.Start
@@ -61,12 +62,12 @@ func (s *starter) run() {
 
 func (s *starter) isActive() bool { return s.view.Load().Stage == job.Active && s.life.Err() == nil }
 
-// requestSplit asks a datacenter's manager until it responds or refuses for good. A datacenter that is absent or has no
-// room is waited for until the job ends. One that does not respond is given up after Config.DispatchTries, or after
-// maxUnanswered if its manager is alive.
+// requestSplit asks a datacenter's manager until it responds or refuses permanently. A datacenter that is absent or has
+// no room is waited for until the job ends. A datacenter that does not respond is given up after Config.DispatchTries,
+// or after maxUnanswered if its manager is alive.
 func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 	datacenter := share.Datacenter
-	var since core.Instant // when the first of the tries that got no response began
+	var since core.Instant // when the first of the attempts that got no response began
 	for tries := 0; s.awaitTurn(); {
 		request, err := s.ask(job.Turn{Share: share})
 		if err != nil {
@@ -119,7 +120,7 @@ func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 	return nil, job.ErrNotActive
 }
 
-// awaitTurn returns when the start has its turn, or false when nothing of the job starts any more.
+// awaitTurn returns true when the start has its turn, or false when the job will start no further workflow.
 func (s *starter) awaitTurn() bool {
 	for s.isActive() {
 		s.mu.Lock()
@@ -177,9 +178,9 @@ func (s *starter) mayReturn(datacenter string) bool {
 	return !known && s.restoredAt > 0 && s.env.Now().Sub(s.restoredAt) < returnWithin
 }
 
-// mayAnswer reports whether a datacenter that has not responded to dispatches since an instant, could not be reached or
-// was absent may still respond: its manager has sent a message while the dispatches were tried. It may have too little
-// CPU time, or the network may have failed in one direction.
+// mayAnswer reports whether it is worth calling a datacenter again whose dispatches have failed since the given
+// instant. That is so if its manager has sent a message meanwhile: it may have too little CPU time, or the network may
+// have failed in one direction.
 func (s *starter) mayAnswer(datacenter string, since core.Instant) bool {
 	x, known := s.managerOf(datacenter)
 	within, now := time.Duration(s.config.DispatchTries)*s.config.DispatchTimeout, s.env.Now()

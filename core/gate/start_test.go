@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// The manager's machine may have too little processor time for answers in time, or the network may fail in one
-// direction. The job must not lose a datacenter.
+// The manager's machine may have too little CPU time to respond in time, or the network may fail in one direction. The
+// job must not lose a datacenter.
 func TestADatacenterThatSendsHeartbeatsIsNotGivenUp(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		lives := check.Draw(r, "its manager sends heartbeats", true, false)
@@ -79,13 +79,13 @@ func TestAJobSaysWhyItWaitsForADatacenterThatSendsHeartbeats(t *testing.T) {
 	})
 }
 
-// The manager may have allocated cores, and keeps them for the job: one that overtook it would wait for them in vain.
+// The manager may have allocated cores, and keeps them for the job: a job that overtook it would wait for them in vain.
 func TestAJobWhoseDispatchIsNotAnsweredIsNotOvertaken(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		tries   int
 		timeout time.Duration
-		full    bool // when the second workflow is dispatched
+		full    bool // the datacenter is full when the second workflow is dispatched
 	}{
 		{"it is dispatched again", 3, 2 * time.Second, false},
 		{"one workflow is given up, and the other one waits for room", 1, 700 * time.Millisecond, true},

@@ -16,13 +16,13 @@ import (
 // stopBook has the cancellations (stops.Order) that this gate has received, until a ledger is known to have them. It is
 // kept when the gate gains or loses leadership. See package stops.
 type stopBook struct {
-	signer  core.Endpoint // the gate's; never changed
+	signer  core.Endpoint // the gate's endpoint, which signs orders; never changed
 	mu      sync.Mutex    //simvet:allow leaf lock: nothing waits or yields under it
 	orders  *stops.List
-	addedAt core.Instant // of the newest order
+	addedAt core.Instant // when the newest order was added
 }
 
-// keepStopsFor is how long a gate keeps its orders after the newest one, while another gate leads.
+// keepStopsFor is how long a standby keeps its orders after the newest order was added.
 const keepStopsFor = time.Minute
 
 func (b *stopBook) add(o stops.Order, now core.Instant) (dropped uint64) {
@@ -46,7 +46,8 @@ func (b *stopBook) remove(settled *stops.List) {
 	b.orders = b.orders.Without(settled.Has)
 }
 
-// expire is called while another gate leads. That gate gets the orders from their clients, or from managers.
+// expire drops the orders after keepStopsFor. It is called while another gate leads; that gate gets the orders from
+// their clients, or from managers.
 func (b *stopBook) expire(now core.Instant) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -86,7 +87,8 @@ func (g *Gate) cancel(from core.Address, in *protocol.Cancel, r rpc.Responder) {
 	r.Fail(refusal)
 }
 
-// exchangeStops takes the orders of a manager, and responds with the gate's own. It needs neither lease nor ledger.
+// exchangeStops takes the orders of a manager, and responds with the gate's own orders. It needs neither lease nor
+// ledger.
 func (g *Gate) exchangeStops(_ core.Address, in *stops.Request, r rpc.Responder) {
 	for i := range in.Interim {
 		if !g.interim.Put(&in.Interim[i], g.env.Now()) {
@@ -139,7 +141,7 @@ func (t *term) obey(orders *stops.List) (settled *stops.List) {
 	})
 }
 
-// unstoredStops obeys the gate's own orders, and returns those that managers must keep because the ledger fails.
+// unstoredStops obeys the gate's own orders, and returns the orders that managers must keep because the ledger fails.
 func (t *term) unstoredStops() *stops.List {
 	t.stops.remove(t.obey(t.stops.list()))
 	if _, err := t.writer.Failure(); err == nil {

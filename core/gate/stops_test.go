@@ -13,7 +13,7 @@ type rightsByClient map[string]Rights
 
 func (p rightsByClient) Rights(client string) Rights { return p[client] }
 
-func TestAnOrderBindsExactlyTheJobsThatItsClientMayCancel(t *testing.T) {
+func TestAStopOrderAppliesExactlyToTheJobsThatItsClientMayCancel(t *testing.T) {
 	teams := rightsByClient{"ann": {Group: "shop"}, "bob": {Group: "shop"}, "eve": {Group: "ads"}, "op": {All: true}}
 	for _, c := range []Config{{}, {SharedJobs: ShareLook}, {SharedJobs: ShareCancel}, {Policy: teams}} {
 		for _, of := range []owner{{}, {client: "ann"}, {"ann", "shop"}, {"ann", "ads"}, {client: "gone"}} {

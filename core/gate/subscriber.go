@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	maxSubscribers   = 1024                  // of one job at a time
+	maxSubscribers   = 1024                  // subscribers of one job at a time
 	maxIdle          = 64                    // subscribers that have all pushes of a job that has ended
 	maxBatch         = 64                    // pushes in one call
-	shortPushTimeout = 10 * time.Millisecond // of a first try, in a rare branch
+	shortPushTimeout = 10 * time.Millisecond // the timeout of a first attempt, in a rare branch
 )
 
 var errNothingTaken = errors.New("the client took none of the pushes")
 
-// subscriber is the task that sends one job's pushes to one client, in order, each batch after the previous one was
+// subscriber is the task that sends one job's pushes to one client, in order, each batch after the previous batch was
 // acknowledged. It ends when its client does not respond: the log keeps what the client missed, and a new subscription
 // starts a new subscriber.
 type subscriber struct {
@@ -55,9 +55,9 @@ func subscribe(h *handle, client core.Address, after uint64) error {
 	return nil
 }
 
-// dropIdle drops the oldest subscription that has all pushes, if there are maxIdle such. Each `windtunnel list` reads
-// the results of ended jobs, and without a further push the gate never learns that such a client is gone. A client that
-// is still there subscribes again.
+// dropIdle drops the oldest idle subscription, one that has all pushes, if there are maxIdle idle subscriptions. Each
+// `windtunnel list` reads the results of ended jobs, and without a further push the gate never learns that this client
+// is gone. A client that is still there subscribes again.
 func (f *feed) dropIdle() {
 	idle := slices.DeleteFunc(slices.Clone(f.subscriptions), func(s *subscription) bool { return s.sent < f.through })
 	if len(idle) >= maxIdle {
@@ -83,7 +83,7 @@ func (s subscriber) run() {
 		}
 		timeout := h.config.PushTimeout
 		if failed == 0 && h.config.PushTries > 1 && h.env.Rare("gate/short-push-timeout") {
-			timeout = shortPushTimeout // the next try has the full timeout
+			timeout = shortPushTimeout // the next attempt has the full timeout
 		}
 		through, err := s.send(batch, timeout)
 		if err == nil {
@@ -137,7 +137,7 @@ func (s subscriber) change(epoch uint64, f func()) (changed bool) {
 		return false
 	}
 	f()
-	if s.h.view.Load().Stage == job.Kept { // the driver may be waiting for this subscriber to drop the job
+	if s.h.view.Load().Stage == job.Kept { // the driver may be waiting for this subscriber before it forgets the job
 		s.h.signal.Notify()
 	}
 	return true

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// membership is a policy that has the team of each client. Team shop may plan 20 requests a second, others any number.
+// membership is a policy that has the team of each client. Team shop may plan 20 requests a second, and other teams any
+// number.
 type membership map[string]string
 
 func (m membership) Rights(client string) Rights {

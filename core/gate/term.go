@@ -19,7 +19,8 @@ import (
 )
 
 // term is a gate while it leads: the jobs, the managers, and all tasks that serve them. A gate with a ledger of its own
-// has one term. One of several gates begins a term when it gets the lease, and ends it when it may have lost that.
+// has one term. A gate that shares its ledger begins a term when it gets the lease, and ends the term when it may have
+// lost the lease.
 type term struct {
 	services
 	life   context.Context // ends at the shutdown request, and with ctx
@@ -38,7 +39,7 @@ type term struct {
 	accepted  uint64    // number of jobs accepted so far
 	leaving   bool      // the gate is shutting down, and accepts no new jobs
 	keys      keys
-	inbound   backpressure.Gauge // level of the jobs' queues
+	inbound   backpressure.Gauge // the backpressure level of the jobs' queues
 	nextTries nextTries
 }
 
@@ -134,7 +135,7 @@ func (t *term) add(d *driver, j *job.Job) {
 	t.jobs[d.ID], t.order = d, append(t.order, d)
 }
 
-// drive starts the task of a job. When the job has expired, the term keeps only its key.
+// drive starts the task of a job. When the job has expired, the term keeps only its idempotency key.
 func (t *term) drive(d *driver) {
 	t.env.Go("job/"+d.ID, func() {
 		if d.run() {
@@ -174,7 +175,7 @@ func (t *term) find(id string) *driver {
 	return t.jobs[id]
 }
 
-// all returns the jobs, by acceptance. A nil term has none.
+// all returns the jobs, in the order of their acceptance. A nil term has no jobs.
 func (t *term) all() (jobs []*driver) {
 	if t != nil {
 		t.locked(func() { jobs = slices.Clone(t.order) })
@@ -192,7 +193,7 @@ func (t *term) write() {
 	t.fail(err)
 }
 
-// fail ends the gate because of an error, or its term if it has peers.
+// fail ends the gate because of an error. If the gate has peers, it ends only the term.
 func (t *term) fail(err error) {
 	if t.ctx.Err() == nil {
 		text := "gate ends"
@@ -205,7 +206,7 @@ func (t *term) fail(err error) {
 	}
 }
 
-// keepUp is the task that expires the levels of managers that have fallen silent, and trims the push logs.
+// keepUp is the task that expires the backpressure levels of managers that have fallen silent, and trims the push logs.
 func (t *term) keepUp() {
 	for t.ctx.Err() == nil {
 		t.trimLogs()

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// restartWith restarts the gate with another value of a record, and returns the earlier one.
+// restartWith restarts the gate with another value of a record, and returns the previous value.
 func (s *stage) restartWith(disk *memory.Disk, record, value string) (before string) {
 	s.gate.Crash()
 	before = disk.Records()[record]

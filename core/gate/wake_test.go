@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// A start also polls its datacenters every second, which would hide a notification that is missing.
+// A queued workflow also polls its datacenters every second, which would hide a missing notification.
 func TestAWaitingJobStartsAsSoonAsItCan(t *testing.T) {
 	beat := func(s *stage, cores, free uint32) {
 		in := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7, Cores: cores, Free: free}
@@ -162,7 +162,7 @@ func TestMarksWaitForTheIntervalOfCheckpointsAndRequestsDoNot(t *testing.T) {
 		require.Zero(r, commits(func() { s.status(job) }), "nothing has changed")
 		require.EqualValues(r, 4, commits(func() {
 			for n := range uint64(10) {
-				s.say(streamIn(job), n+1, n, 1) // Each takes 100 ms.
+				s.say(streamIn(job), n+1, n, 1) // Each call takes 100 ms.
 			}
 		}))
 		disk.Faults.Latency = time.Millisecond
@@ -296,7 +296,7 @@ func TestAManagerAdoptsAJobOnceHoweverOftenItRegisters(t *testing.T) {
 	})
 }
 
-func TestANewLeaderLearnsHowLongTheEarlierOneMayRespondAlsoFromTheNextGate(t *testing.T) {
+func TestANewManagerLearnsHowLongItsPredecessorMayRespondAfterAGateRestart(t *testing.T) {
 	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 		registerAt := func(place string, boot uint64) protocol.GateHello {
 			hello, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &protocol.ManagerHello{
@@ -362,7 +362,7 @@ func TestARestoredJobKeepsItsTargetOnlyIfItHasBegun(t *testing.T) {
 	})
 }
 
-// Otherwise two jobs could each hold the cores that the other one waits for.
+// Otherwise two jobs could each hold the cores that the other job waits for.
 func TestAStartThatHasCoresIsNotOvertakenWhileItWaitsForMore(t *testing.T) {
 	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.register(7)

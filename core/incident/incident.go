@@ -1,8 +1,8 @@
 // Package incident defines the record that a gate keeps of each job: its cluster, the settings that decide how it
-// recovers, and what has happened to it. `windtunnel sim --incident` makes a scenario of it.
+// recovers, and what has happened to it. `windtunnel sim --incident` turns the record into a scenario.
 //
-// A record has numbers, and the names of datacenters and workers. It has nothing of requests or responses, and no text
-// of an error or a reason. It is encoded by package wire in messages and ledgers, and as JSON in results.json.
+// A record has numbers, and the names of datacenters and workers. It contains no data from requests or responses, and
+// no text of an error or a reason. It is encoded by package wire in messages and ledgers, and as JSON in results.json.
 package incident
 
 import (
@@ -24,7 +24,7 @@ type Millis int64
 // MillisOf rounds a duration up to milliseconds.
 func MillisOf(d time.Duration) Millis { return Millis((d + time.Millisecond - 1) / time.Millisecond) }
 
-// Duration converts m.
+// Duration converts m to a time.Duration.
 func (m Millis) Duration() time.Duration { return time.Duration(m) * time.Millisecond }
 
 // Record is what a gate knows about the circumstances of a job.
@@ -126,7 +126,7 @@ const (
 	GateReplaced     Kind = "gate replaced" // by a restart or a failover
 	GateStopped      Kind = "gate stopped"  // its shutdown was requested
 	LedgerFailed     Kind = "ledger failed"
-	ManagerRestarted Kind = "manager restarted" // in the same place
+	ManagerRestarted Kind = "manager restarted" // on the same machine and address
 	ManagerReplaced  Kind = "manager replaced"  // by a standby
 	ManagerStopped   Kind = "manager stopped"   // its shutdown was requested
 	ManagerSilent    Kind = "manager silent"
@@ -145,7 +145,8 @@ const (
 	Resumed          Kind = "resumed"
 )
 
-// The kinds of events from revision 1 on. An idle worker runs no load of the job, but might have taken some over.
+// The kinds of events from revision 1 on. An idle worker runs no load of the job, but could have taken over load from a
+// lost worker.
 const (
 	Queued         Kind = "queued"           // a workflow waits for other jobs
 	QueuedForCores Kind = "queued for cores" // a workflow waits for a datacenter that is absent or too small

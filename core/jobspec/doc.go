@@ -5,7 +5,7 @@
 // Everything here is a pure function of the specification:
 //
 //	Validate       the first mistake, as an *Error that names the field as a job file does
-//	LoadDuration   the duration of the load: that of the longest chain of workflows that wait for each other
+//	LoadDuration   the duration of the longest chain of workflows that wait for each other
 //	Extension      by how much a deadline is extended, the first time and each time after that
 //
 // Fields that are zero mean the gate's defaults and are valid where JobSpec says so. What only a running cluster

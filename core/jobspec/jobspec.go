@@ -18,12 +18,12 @@ import (
 
 // The bounds of a job.
 const (
-	MaxName        = 128 // bytes of every name
+	MaxName        = 128 // bytes of a name
 	MaxDatacenters = 64
 	MaxWorkflows   = 64
-	MaxCores       = 1 << 16 // of a workflow, in each datacenter
+	MaxCores       = 1 << 16 // cores of a workflow, in each datacenter
 	MinDuration    = time.Millisecond
-	MaxDuration    = 31 * 24 * time.Hour // of the deadline, and of every wait
+	MaxDuration    = 31 * 24 * time.Hour // the maximum deadline, and the maximum of every wait
 	// MaxBytes bounds a whole job, encoded. It has to fit into one message, with room for what a gate adds.
 	MaxBytes = core.DefaultMessageLimit / 4 * 3
 )
@@ -246,8 +246,8 @@ func checkSize(spec *protocol.JobSpec) error {
 	return nil
 }
 
-// checkDeadline refuses a deadline that the load cannot meet, even if it is extended every time, and a load that is
-// too long for a gate's default.
+// checkDeadline refuses a deadline that the load cannot meet even with all extensions, and a load that is too long for
+// a gate's default deadline.
 func checkDeadline(spec *protocol.JobSpec, load time.Duration) error {
 	if spec.Deadline == 0 {
 		if longest := MaxDuration - 24*time.Hour; load > longest {
@@ -272,8 +272,8 @@ const (
 	minExtension     = time.Second
 )
 
-// Extension returns by how much a deadline is extended that was already extended granted times: by first (0: 30 s)
-// the first time, then by half as much each time, but by at least 1 s.
+// Extension returns the length of the next extension of a deadline that was already extended granted times. The first
+// extension is first, or 30 s if that is 0. Each later extension is half as long, but at least 1 s.
 func Extension(first time.Duration, granted uint32) time.Duration {
 	if first == 0 {
 		first = defaultExtension
@@ -281,6 +281,6 @@ func Extension(first time.Duration, granted uint32) time.Duration {
 	return max(first>>granted, minExtension)
 }
 
-// CountedValue reports whether every completed workflow provides a value of this name: how many of its requests
-// were sent, succeeded and failed.
+// CountedValue reports whether name is one of the values that every completed workflow provides: how many of its
+// requests were sent, succeeded and failed.
 func CountedValue(name string) bool { return name == "sent" || name == "ok" || name == "failed" }

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// chain is a valid job of n workflows, each of which waits for the one before it: wf0, wf1, ...
+// chain returns a valid job of n workflows, each of which waits for the previous workflow: wf0, wf1, ...
 func chain(n int) protocol.JobSpec {
 	spec := protocol.JobSpec{Name: "job", Datacenters: []string{"dc-a", "dc-b"}}
 	for i := range n {
@@ -57,7 +57,7 @@ func TestJobsWithinTheBoundsAreValid(t *testing.T) {
 			s.Workflows[2].Target.URL += "${wf0.token}/${wf1.token|raw}?n=${wf0.sent}&text=${!user}"
 		},
 		"cores": func(s *protocol.JobSpec) { s.Workflows[0].Cores = jobspec.MaxCores },
-		// The released version accepted that.
+		// The released version accepted this, so it must stay valid.
 		"a workflow named twice in after": func(s *protocol.JobSpec) { s.Workflows[1].After = []string{"wf0", "wf0"} },
 	} {
 		spec := chain(2)
@@ -196,7 +196,7 @@ func TestEachExtensionIsHalfAsLongAsTheOneBefore(t *testing.T) {
 	require.Equal(t, time.Second, jobspec.Extension(4*time.Second, 4))
 }
 
-func TestDurationsAreWrittenAsPeopleDo(t *testing.T) {
+func TestDurationsAreFormattedWithoutZeroUnits(t *testing.T) {
 	for want, d := range map[string]time.Duration{
 		"744h": jobspec.MaxDuration, "1m": time.Minute, "1m30s": 90 * time.Second, "1h1m": 61 * time.Minute,
 		"250ms": 250 * time.Millisecond, "0s": 0, "20s": 20 * time.Second, "10m": 10 * time.Minute,
@@ -213,9 +213,9 @@ func TestAJobNeedsTheCoresOfWhatRunsAtTheSameTime(t *testing.T) {
 	}
 	all := func(w *protocol.WorkflowSpec) uint32 { return w.Cores }
 	require.EqualValues(t, 3, jobspec.Cores(spec.Workflows, all))
-	spec.Workflows[2].After = nil // during the first one
+	spec.Workflows[2].After = nil // runs during the first workflow
 	require.EqualValues(t, 4, jobspec.Cores(spec.Workflows, all))
-	spec.Workflows[2].Plan.Duration *= 2 // and during the second one
+	spec.Workflows[2].Plan.Duration *= 2 // and also during the second workflow
 	require.EqualValues(t, 5, jobspec.Cores(spec.Workflows, all))
 	require.EqualValues(t, 5, jobspec.Cores(spec.Workflows, (*protocol.WorkflowSpec).OwnCores))
 	spec.Workflows[1].Cores = 1

@@ -72,8 +72,8 @@ func newOrder(workflows []protocol.WorkflowSpec, index map[string]int) (*order, 
 	return o, nil
 }
 
-// visit computes when workflow i ends, after those that it waits for. path leads from the workflow at which the
-// walk began to the one that waits for i.
+// visit computes when workflow i ends, after visiting the workflows that it waits for. path leads from the workflow at
+// which the walk began to the workflow that waits for i.
 func (o *order) visit(i int, path []int) error {
 	if o.ends[i] > 0 {
 		return nil
@@ -183,7 +183,7 @@ func mentions(t load.Target, text string) bool {
 		slices.ContainsFunc(t.Headers, inHeader)
 }
 
-// unprovided returns why a placeholder of workflow i will have no value, or "" when it will have one.
+// unprovided returns why a placeholder of workflow i will have no value, or "" when it will have a value.
 func (o *order) unprovided(i int, placeholder string) string {
 	if o.workflows[i].Target.HasSecret(placeholder) {
 		return ""

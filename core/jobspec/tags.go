@@ -8,12 +8,12 @@ import (
 
 // Bounds of tags.
 const (
-	MaxTags     = 16  // of a workflow or step
+	MaxTags     = 16  // tags of a workflow or step
 	maxTagValue = 256 // bytes
 )
 
-// isOwnName reports whether reports or metrics have an attribute of this name.
-func isOwnName(name string) bool {
+// isReservedName reports whether a name is reserved, because reports or metrics have an attribute of this name.
+func isReservedName(name string) bool {
 	switch name {
 	case "job", "name", "workflow", "datacenter", "step", "outcome", "phase", "direction", "state":
 		return true
@@ -31,7 +31,7 @@ func checkTags(at string, tags []load.Tag) error {
 		switch {
 		case !load.ValidValueName(tag.Name):
 			return errorAt(at, "%q: must be a name of 1 to 64 letters, digits, '_' or '-'", tag.Name)
-		case isOwnName(tag.Name):
+		case isReservedName(tag.Name):
 			return errorAt(at+"."+tag.Name, "reports and metrics have this name themselves: choose another")
 		case slices.ContainsFunc(tags[:i], same):
 			return errorAt(at+"."+tag.Name, "must have one value")

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-func TestTagsHaveNamesOfTheirOwn(t *testing.T) {
+func TestTagsCannotUseReservedNames(t *testing.T) {
 	for want, tags := range map[string][]load.Tag{
 		"":                                   {{Name: "team", Value: "für alle"}, {Name: "page"}},
 		`workflows[1].tags: "a b": must be`:  {{Name: "a b"}},

@@ -1,7 +1,7 @@
 // Package ledger is where a gate keeps what must survive it: a map of records, written in atomic steps.
 //
-// A [Ledger] has one owner at a time. Claim makes the caller the owner and returns its token, which is greater than
-// all earlier ones. Every commit is conditional on the token, so an earlier owner that is still running cannot change
+// A [Ledger] has one owner at a time. Claim makes the caller the owner and returns its token, which is greater than all
+// earlier tokens. Every commit is conditional on the token, so an earlier owner that is still running cannot change
 // anything: compare-and-set, with one version for the whole ledger.
 //
 // # What a gate stores
@@ -20,12 +20,13 @@
 // # What is stored before it is promised
 //
 // Nothing that depends on a change leaves the gate before the commit that holds the change: responses to submissions,
-// cancellations and managers, marks that let workers drop entries, requests to managers, pushes. So whoever has heard
-// from a gate that dies has heard nothing that its successor does not know, and repeats what got no response. A
-// message of the old gate that arrives late is no different from a late one of the new gate.
+// cancellations and managers, acknowledgements (marks) that let workers drop their reports, requests to managers, and
+// pushes to clients. So when a gate dies, its successor knows everything that the gate has confirmed, and peers repeat
+// the requests that got no response. A late message of the previous gate is no different from a late message of the new
+// gate.
 //
-// A job commits at once when somebody waits for more than a mark, and else every 250 ms. Commits of all jobs that are
-// due together are one write.
+// A job commits at once when anything but a mark waits for the commit, and otherwise every 250 ms. Commits of all jobs
+// that are due together are one write.
 //
 // # Bounds and expiry
 //
@@ -34,15 +35,15 @@
 //
 // # Several gates
 //
-// Gates that share a ledger ([Shared]) choose one of them with a lease: it leads, and the others stand by. The lease
-// only says who should claim the ledger. What keeps two gates apart is the token, which does not depend on any clock:
+// Gates that share a ledger ([Shared]) elect a leader with a lease, and the other gates stand by. The lease only says
+// who should claim the ledger. What keeps two gates apart is the token, which does not depend on any clock:
 //
 //   - When clocks drift, or the lease ends early or late, two gates may both believe that they lead. Only the one with
 //     the greater token can commit, so only that one can promise anything. The other ends its term with ErrFenced.
 //   - When the holder pauses, the lease ends meanwhile and another gate claims the ledger. The old holder does not know
 //     that when it continues. It can repeat what it had promised before, and its successor has that, too. Whatever it
 //     responds now waits for a commit, also if there is nothing to write.
-//   - When the ledger is away, nobody can take the lease. The holder stops to lead before its lease can have ended, by
+//   - When the ledger is down, nobody can take the lease. The holder stops leading before its lease can have ended, by
 //     its own monotonic clock, and managers and clients wait. Load continues for as long as managers let it run.
 //
 // # Implementations
@@ -71,17 +72,17 @@ type Ledger interface {
 	Claim(ctx context.Context) (token uint64, err error)
 	// Read calls f for each record, ascending by key, and returns the first error. f must not keep value.
 	Read(ctx context.Context, f func(key string, value []byte) error) error
-	// Commit applies all changes or none. After nil they survive any crash. ErrFenced means that nothing was applied.
-	// After any other error they may have been applied: the caller repeats them.
+	// Commit applies all changes or none. If it returns nil, they survive any crash. ErrFenced means that nothing was
+	// applied. After any other error they may have been applied: the caller repeats them.
 	Commit(ctx context.Context, token uint64, changes []Change) error
 }
 
 // Shared is a ledger for several processes. Its methods are safe for concurrent use.
 type Shared interface {
 	Ledger
-	// Lease gives the lease to a candidate that has it already, or if nobody has it, and returns who has it now. A
-	// candidate has it for about length from when the call was made. It must not be sure of the end: clocks drift, and
-	// a lease may last longer, for example after a failure of the ledger.
+	// Lease gives the lease to the candidate if nobody else holds it, and returns who holds it now. A candidate holds
+	// it for about length from when the call was made. It must not rely on the exact end: clocks drift, and a lease may
+	// last longer, for example after a failure of the ledger.
 	Lease(ctx context.Context, c Candidate, length time.Duration) (holder Candidate, err error)
 	// Release ends the lease if the candidate has it.
 	Release(ctx context.Context, c Candidate) error
@@ -89,7 +90,7 @@ type Shared interface {
 
 // Candidate is a process that may lead.
 type Candidate struct {
-	ID      uint64 // drawn when the process starts: no other has the same
+	ID      uint64 // random, chosen when the process starts; unique among processes
 	Address string // where others reach it; only for people
 }
 

@@ -44,8 +44,8 @@ func BenchmarkRedaction(b *testing.B) {
 	}
 }
 
-// BenchmarkScripted reports the cost of a scripted request, and how many times faster than real time one core plays
-// a thousand requests a second, drained at every window of 250 ms.
+// BenchmarkScripted reports the cost of a scripted request, and how many times faster than real time one core simulates
+// a thousand requests a second. The results are collected after every window of 250 ms.
 func BenchmarkScripted(b *testing.B) {
 	script := load.Script{Latency: 20 * ms, Tail: 5 * ms, Failed: 100, Unknown: 10}
 	e, err := load.NewScripted(load.ScriptedConfig{Script: script})

@@ -28,12 +28,12 @@ func (a Action) String() string {
 	return fmt.Sprintf("Action(%d)", uint8(a))
 }
 
-// Change changes a plan while it runs. Earlier arrivals keep their instants and their numbers, later ones are numbered
-// on from there, and the plan ends when it would have.
+// Change changes a plan while it runs. Earlier arrivals keep their instants and their numbers, later arrivals continue
+// that numbering, and the end of the plan does not move.
 type Change struct {
 	At     time.Duration // elapsed time of the plan
 	Action Action
-	Rate   Rate // of the whole plan, with SetRate; otherwise zero
+	Rate   Rate // the new rate of the whole plan, with SetRate; otherwise zero
 }
 
 // Fields implements wire.Message.
@@ -69,8 +69,8 @@ func (p Plan) validateChanges() error {
 	return nil
 }
 
-// Changed reports whether the plan has Changes. Then it lasts for all of its Duration, also after its last arrival: the
-// next change may add some.
+// Changed reports whether the plan has Changes. A changed plan lasts for all of its Duration, even after its last
+// arrival, because the next change may add arrivals.
 func (p Plan) Changed() bool { return len(p.Changes) > 0 }
 
 // Paused reports whether the last change is a pause.
@@ -90,8 +90,8 @@ func (p Plan) MaxBefore(n int, elapsed time.Duration) uint64 {
 	return s.part(highest)
 }
 
-// afterPause returns the first elapsed time, from this one on, that is not in a pause. It is the Duration if the pause
-// has no end yet.
+// afterPause returns the first time, at or after elapsed, that is not in a pause. It is the Duration if the pause has
+// no end yet.
 func (p Plan) afterPause(elapsed time.Duration) time.Duration {
 	paused := false
 	for _, c := range p.Changes {
@@ -110,7 +110,7 @@ func (p Plan) afterPause(elapsed time.Duration) time.Duration {
 // source.
 type piece struct {
 	begins  time.Duration
-	source  *schedule // of a plan without changes and shares; nil in a pause
+	source  *schedule // the schedule of a plan without changes and shares; nil in a pause
 	before  uint64    // arrivals of the whole plan before the piece begins
 	skipped uint64    // arrivals of source before the piece begins
 }
@@ -142,7 +142,7 @@ func (p *piece) whole(end time.Duration) uint64 {
 	return p.before + p.source.whole(end) - p.skipped
 }
 
-// pieceBefore returns the index of the last piece that begins before an elapsed time over 0.
+// pieceBefore returns the index of the last piece that begins before end, which must be positive.
 func (s *schedule) pieceBefore(end time.Duration) int {
 	return sort.Search(len(s.pieces), func(i int) bool { return s.pieces[i].begins >= end }) - 1
 }

@@ -36,8 +36,8 @@ func between(all []time.Duration, from, to time.Duration) []time.Duration {
 	return slices.DeleteFunc(all, func(at time.Duration) bool { return at < from || at >= to })
 }
 
-// Until a change, a plan has the arrivals that it had without it, also random ones. From there on it has those of the
-// new rate, none, or those that it had before the pause.
+// Until a change, a plan has the same arrivals as without the change, even if they are random. After it, the arrivals
+// follow the new rate, stop for a pause, or resume the schedule from before the pause.
 func TestAChangeLeavesEarlierArrivalsAsTheyAre(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := changedPlans().Draw(t, "plan")

@@ -38,10 +38,10 @@ const (
 // accepts it. The first check that a response does not meet is the cause of its failure.
 type Check struct {
 	Kind CheckKind
-	Name string // of a CheckJSON, CheckNoJSON or CheckHeader
+	Name string // the JSON pointer or header name of a CheckJSON, CheckNoJSON or CheckHeader
 	Want string // for CheckJSON and CheckHeader, empty accepts any value
 
-	// Written is the check with its placeholders, if Target.FillStep has replaced some. It is not transmitted.
+	// Written is the original check with its placeholders, if Target.FillStep has replaced any. It is not transmitted.
 	Written *Check
 }
 
@@ -180,7 +180,7 @@ func (k Check) Statuses() (ranges []StatusRange, err error) {
 		if found == nil {
 			return nil, fmt.Errorf("%q is no status", part)
 		}
-		first, _ := strconv.Atoi(found[1] + found[3]) // the form has only digits here
+		first, _ := strconv.Atoi(found[1] + found[3]) // the pattern matches only digits here
 		last := first
 		if found[2] != "" {
 			last, _ = strconv.Atoi(found[2])

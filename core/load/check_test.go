@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-func TestChecksThatNoAnswerCanMeetAreRefused(t *testing.T) {
+func TestChecksThatNoResponseCanMeetAreRefused(t *testing.T) {
 	long := strings.Repeat("x", MaxCheck+1)
 	const status = ": want a status, or several, like 200, 2xx or 200-299"
 	for want, k := range map[string]Check{
@@ -41,13 +41,13 @@ func TestChecksThatNoAnswerCanMeetAreRefused(t *testing.T) {
 	require.EqualError(t, err, `checks.body: "a": want each check once`)
 }
 
-// Each check has a cause of its own, which results show whole.
+// Each check has its own failure text, which is short enough for results to show it in full.
 func TestTheFailureOfACheckFitsIntoACause(t *testing.T) {
 	long := strings.Repeat("\"\x01ä", 300)
 	for kind := CheckStatus; kind <= CheckTime; kind++ {
 		for _, want := range []string{"", "200", long} {
 			if kind == CheckTime && want == long {
-				continue // it is refused
+				continue // the check is invalid
 			}
 			text := Check{Kind: kind, Name: long, Want: want}.Failure()
 			require.LessOrEqual(t, len(text), stats.MaxCauseName, text)

@@ -6,8 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
-// HasCredentials reports whether whoever reads the target learns a secret: a declared one, the key of a client
-// certificate, or a value that is a credential by its name or form. A large data file is not a part of the target.
+// HasCredentials reports whether the target contains a secret: a declared secret, the key of a client certificate, or a
+// value that is a credential by its name or form. A large data file is not a part of the target.
 func (t Target) HasCredentials() bool {
 	isInText := func(text string) bool { return len(redact.Find(text)) > 0 }
 	isInHeader := func(h Header) bool { return len(redact.FindInHeader(h.Name, h.Value)) > 0 }

@@ -85,7 +85,7 @@ func (s *segment) when(area uint128) uint64 {
 		return min(last, area.div(2*s.From))
 	}
 	fits := func(t uint64) bool { return !area.less(s.area(t)) }
-	low, high := uint64(0), last+1 // low fits, high does not
+	low, high := uint64(0), last+1 // the area at low fits, the area at high does not
 	for t, step := s.estimate(area), uint64(1); ; step *= 2 {
 		if fits(t) {
 			low = t

@@ -5,9 +5,9 @@
 //	          have in the whole plan
 //	Target    the request that is sent for every arrival
 //	Pacer     walks a plan on an absolute schedule: a late caller catches up in one burst
-//	Engine    runs an Assignment: one attempt of one shard. Scripted plays it in virtual time; package
+//	Engine    runs an Assignment: one attempt of one shard. Scripted simulates it in virtual time; package
 //	          load/http sends it with net/http
-//	Recorder  receives an engine's results: Released, NotStarted, Done. Tally is a worker's, emptied at each cut
+//	Recorder  receives an engine's results: Released, NotStarted, Done. Tally is a worker's, emptied each window
 //	Tap       observes what a Scripted engine executes, so that invariants need not rely on the system's counts
 //
 // A Closed plan has users who wait for their responses, which Crowd schedules. Everything else is an open model: users
@@ -24,6 +24,6 @@
 // and nothing is in flight once Run has returned. A sample belongs to the window in which it is recorded, which is
 // when the request ended, not when it was sent.
 //
-// It is not guaranteed that a request is sent at its planned instant (the send lag shows the delay), or that a
-// burst can be interrupted: the gate and the context are checked before each burst.
+// It is not guaranteed that a request is sent at its planned instant (the send lag shows the delay), or that a burst
+// can be interrupted: Assignment.Gate and the context are checked before each burst.
 package load

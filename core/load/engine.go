@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Engine runs load. It is an interface because Scripted plays load in virtual time, while package load/http sends
+// Engine runs load. It is an interface because Scripted simulates load in virtual time, while package load/http sends
 // it with net/http. One engine can run any number of assignments at once.
 type Engine interface {
 	// Run executes one attempt of a shard and returns when nothing of it is in flight any more and every
@@ -16,13 +16,13 @@ type Engine interface {
 	//
 	//	nil           every arrival of the plan was released or counted as not started
 	//	a *FieldError the assignment cannot be run; nothing was sent
-	//	a.Gate's      the gate refused: no request was released after that
+	//	a.Gate's      a.Gate refused: no request was released after that
 	//	ctx's cause   ctx ended: no request was released after that
 	//	other         the engine failed; what was recorded until then counts
 	//
-	// When the run is stopped by the gate or ctx, requests in flight get a.Drain to finish; those that still have
-	// no response then are recorded as Interrupted. Arrivals that were not released are those of the plan beyond the
-	// recorded position: the caller knows the reason.
+	// When the run is stopped by a.Gate or ctx, requests in flight get a.Drain to finish; requests that still have no
+	// response then are recorded as Interrupted. The plan's arrivals beyond the recorded position were not released.
+	// Run records nothing for them, because the caller knows the reason.
 	Run(ctx context.Context, env core.Env, a Assignment, to Recorder) error
 }
 
@@ -33,10 +33,11 @@ const (
 	MaxDrain           = time.Minute
 )
 
-// Assignment is one attempt of a shard.
+// Assignment is the load that one worker runs for a workflow. The worker's part of the workflow is called a shard, and
+// each run of a shard an attempt.
 type Assignment struct {
 	Stream stats.Stream // identifies the attempt, for taps and logs
-	Plan   Plan         // the shard's part
+	Plan   Plan         // the shard's part of the workflow's plan
 	Target Target
 	// Start is when the attempt starts, on this node's monotonic clock; it corresponds to the instant From of the
 	// plan. Arrivals that have become due since are released at once, and their lag is recorded.
@@ -46,9 +47,10 @@ type Assignment struct {
 	MaxInFlight int
 	// Drain is how long a stopped attempt waits for responses, at most MaxDrain. 0: it does not wait.
 	Drain time.Duration
-	// Gate is called before each burst, in the same step that releases it; an error stops the attempt. It is called
-	// by one task at a time and must not wait. An engine that sleeps until its next arrival does not call it: to make
-	// an attempt end in time, rather than only send nothing, end its context. nil never refuses.
+	// Gate decides whether load may still be sent; it is unrelated to a cluster's gate. It is called before each burst,
+	// in the same step that releases the burst, and an error stops the attempt. It is called by one task at a time and
+	// must not wait. An engine that sleeps until its next arrival does not call it: to make an attempt end in time,
+	// rather than only send nothing, end its context. A nil Gate never refuses.
 	Gate func() error
 	// From is the elapsed time of the plan at Start. Arrivals that were due before it do not belong to this
 	// attempt. 0 in a first attempt.
@@ -105,8 +107,8 @@ func (a Assignment) InFlight() int {
 	return a.MaxInFlight
 }
 
-// MayRelease returns nil while requests may be released: ctx has not ended and the gate does not refuse. An
-// engine calls it in the step in which it releases a burst.
+// MayRelease returns nil while requests may be released: ctx has not ended and a.Gate does not refuse. An engine calls
+// it in the step in which it releases a burst.
 func (a Assignment) MayRelease(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

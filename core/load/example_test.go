@@ -31,7 +31,7 @@ func Example() {
 	// worker 2: 143ms 286ms 571ms 714ms
 }
 
-// An engine records into a Tally, and the worker drains it at each cut of a window.
+// An engine records into a Tally, and the worker drains it at the end of each window.
 func ExampleTally() {
 	var tally load.Tally
 	tally.Released(2)

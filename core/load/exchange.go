@@ -19,7 +19,7 @@ func (t *Tally) WantsExchange(step string, outcome stats.Outcome, status int, ca
 		t.examples.lacks(example{step, outcome, status, cause})
 }
 
-// explain keeps the exchange of a sample, if it has one and there is room.
+// explain keeps the request and response of a sample as an example, if the sample has them and there is room.
 func (t *Tally) explain(step string, sample *Sample) {
 	e := sample.Exchange
 	if e == nil || !t.examples.add(example{step, sample.Outcome, sample.Status, sample.Cause}) {
@@ -42,7 +42,7 @@ func (t *Tally) explain(step string, sample *Sample) {
 // and with a target that always fails they come from many goroutines.
 type examples struct{ kept atomic.Pointer[[]keptExample] }
 
-// example identifies a kind of failure, of which a few exchanges are kept.
+// example identifies a kind of failure. A few exchanges are kept for each kind.
 type example struct {
 	step    string
 	outcome stats.Outcome
@@ -91,7 +91,7 @@ func (x *examples) add(of example) bool {
 	}
 }
 
-// mask returns the exchange without the values of some secrets.
+// mask returns the exchange without the values of the given secrets.
 func (e *Exchange) mask(secrets *redact.Secrets) *Exchange {
 	if e == nil {
 		return nil

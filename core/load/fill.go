@@ -15,20 +15,20 @@ func (t Target) Placeholders() (names []string) {
 	return names
 }
 
-// Fill returns the target with its placeholders replaced by the values from lookup, and the first name that has
-// none; placeholders without a value stay as they are. A name consists of letters, digits, '_', '-' and '.'.
+// Fill returns the target with its placeholders replaced by the values from lookup, and the first name that has no
+// value; placeholders without a value stay as they are. A name consists of letters, digits, '_', '-' and '.'.
 //
 //	${name}         the value, encoded for its context
 //	${name|raw}     the unchanged value
-//	${name|number}  the value with the type of a JSON number; one that is no number counts as missing
+//	${name|number}  the value with the type of a JSON number; any other value counts as missing
 //	${!name}        the text ${name}: the '!' is removed, and nothing is replaced
 //
 // With TypedBody, "${name}" as a whole value of a JSON body becomes the value with its type: 60 rather than "60".
 //
-// Encoded for its context means: percent-encoded in a form and in the path and query of the URL; escaped in XML and
-// in a string of a JSON body; unchanged anywhere else. The Content-Type of a body, or of a part of it, determines its
-// kind; without one, a body is JSON if it begins with '{' or '[', and XML if it begins with '<'. An Authorization
-// header like "Basic ${user}:${password}" is encoded in base64 once it is filled.
+// Encoded for its context means: percent-encoded in a form and in the path and query of the URL; escaped in XML and in
+// a string of a JSON body; unchanged anywhere else. The Content-Type of a body, or of a part of it, determines its
+// kind; without a Content-Type, a body is JSON if it begins with '{' or '[', and XML if it begins with '<'. An
+// Authorization header like "Basic ${user}:${password}" is encoded in base64 once it is filled.
 //
 // Values are not searched for placeholders, so Fill must be called only once. A URL, header or body that grows beyond
 // its size limit is truncated, but stays over the limit, so Validate refuses the target.
@@ -36,7 +36,7 @@ func (t Target) Fill(lookup func(name string) (string, bool)) (filled Target, mi
 	return t.fill(placeholder, texts(lookup), false)
 }
 
-// texts returns a lookup of values that are texts.
+// texts converts a lookup of strings to a lookup of Values.
 func texts(lookup func(name string) (string, bool)) func(name string) (Value, bool) {
 	return func(name string) (Value, bool) {
 		value, ok := lookup(name)
@@ -44,7 +44,7 @@ func texts(lookup func(name string) (string, bool)) func(name string) (Value, bo
 	}
 }
 
-// FillIteration is FillStep with texts.
+// FillIteration is like FillStep, for a lookup that returns strings.
 func (t Target) FillIteration(lookup func(name string) (string, bool)) (filled Target, missing string) {
 	return t.FillStep(texts(lookup))
 }
@@ -192,24 +192,25 @@ func anyIsTemplate(texts ...string) bool {
 }
 
 // ReadsWithValues reports whether the Checks or Provide of a request have placeholders or their escapes. Only an
-// Iteration replaces these.
+// Iteration replaces placeholders there.
 func (t *Target) ReadsWithValues() bool {
 	return slices.ContainsFunc(t.Checks, Check.isTemplate) || slices.ContainsFunc(t.Provide, Provide.isTemplate)
 }
 
-// standIn returns a filler whose value is valid wherever a placeholder is, so that the text around it can be validated.
+// standIn returns a filler that inserts a dummy value, which is valid in the place of any placeholder. So the text
+// around the placeholders can be validated.
 func standIn() *filler {
 	return &filler{parse: placeholderOfIteration, lookup: func(string) (Value, bool) {
 		return Value{Value: "200"}, true
 	}}
 }
 
-// asNumber ends a placeholder whose value is sent as a number.
+// asNumber is the suffix of a placeholder whose value is sent as a number.
 const asNumber = "|number"
 
 var jsonNumber = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?$`)
 
-// value returns the value of a placeholder, and notes the first that has none.
+// value returns the value of a placeholder, and records the first placeholder that has no value.
 func (f *filler) value(placeholder string) (Value, bool) {
 	name, isNumber := strings.CutSuffix(placeholder, asNumber)
 	value, ok := f.lookup(name)
@@ -223,11 +224,11 @@ func (f *filler) value(placeholder string) (Value, bool) {
 	return value, ok
 }
 
-// whole is fill for a short text that must not be truncated.
+// whole is like fill, for a short text that must not be truncated.
 func (f *filler) whole(text string, at place) string { return f.fill(text, at, math.MaxInt) }
 
-// fill stops when inserted values have made the text longer than limit: a text that repeats a placeholder could become
-// a thousand times as long.
+// fill replaces the placeholders in a text. It stops when inserted values have made the text longer than limit: a text
+// that repeats a placeholder could become a thousand times as long.
 func (f *filler) fill(text string, at place, limit int) string {
 	var out strings.Builder
 	write := func(part string) {

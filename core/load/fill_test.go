@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-func TestTheEndOfAPlaceholderIsNearItsBeginning(t *testing.T) {
+func TestThePlaceholderLengthIsBounded(t *testing.T) {
 	value := func(string) (string, bool) { return "v", true }
 	for length, want := range map[int]string{511: "v", 512: "${" + strings.Repeat("n", 512) + "}"} {
 		target := load.Target{Body: []byte("${" + strings.Repeat("n", length) + "}")}
@@ -34,8 +34,8 @@ func TestATargetThatGrowsBeyondItsBoundsIsCutOffThere(t *testing.T) {
 	require.Less(t, len(filled.Body), load.MaxBody+load.MaxValue+1)
 }
 
-// What users write stays text, also when it makes a placeholder together with the text beside it.
-func TestValuesThatAreInsertedFirstAreNoPlaceholders(t *testing.T) {
+// An inserted value stays literal text, even if it would form a placeholder together with the text beside it.
+func TestInsertedValuesAreNotTakenForPlaceholders(t *testing.T) {
 	for _, c := range []struct{ text, value, want string }{
 		{"${!v} ${v} ${a}", "1", "${v} 1 A"},
 		{"x${v}", "${a}", "x${a}"},

@@ -1,6 +1,6 @@
 package load
 
-// inFlightHeap has the requests in flight, as a binary heap: the one that ends first is on top.
+// inFlightHeap has the requests in flight, as a binary heap: the request that ends first is on top.
 type inFlightHeap []Sample
 
 func (f *inFlightHeap) push(s Sample) {

@@ -43,8 +43,8 @@ func splitResolve(entry string) (from string, to netip.Addr, ok bool) {
 		!strings.ContainsFunc(port, func(r rune) bool { return r < '0' || r > '9' })
 }
 
-// ConnectTo returns the address to which requests for a host and port go: that address itself unless Resolve has
-// another one for it.
+// ConnectTo returns the address to which requests for a host and port go: that address itself, unless Resolve maps it
+// to another address.
 func (t Target) ConnectTo(address string) string {
 	for _, entry := range t.Resolve {
 		if from, to, ok := splitResolve(entry); ok && from == strings.ToLower(address) {
@@ -59,7 +59,7 @@ func (t Target) ConnectTo(address string) string {
 // RedirectHosts and Resolve. A host may occur several times.
 func (t *Target) Hosts() (hosts []string) {
 	for _, request := range t.Requests() {
-		if u, err := ParseURL(request.URL); err == nil { // a function in Go may have no URL
+		if u, err := ParseURL(request.URL); err == nil { // a request that Go code defines may have no URL
 			hosts = append(hosts, u.Hostname())
 		}
 		if u, err := url.Parse(request.Proxy); err == nil && request.Proxy != "" {

@@ -16,7 +16,7 @@ import (
 const (
 	MaxSteps = 256 // package stats counts the first 32 separately
 	MaxPause = 10 * time.Minute
-	MaxTries = 1000 // of a step that is repeated
+	MaxTries = 1000 // attempts of a step that is repeated
 )
 
 // The values of Iteration.RowPer.
@@ -29,7 +29,7 @@ const (
 const FunctionPrefix = "function:"
 
 // Iteration describes an arrival that does more than send one fixed request. It may use a row of a data file, and it
-// may consist of several requests. Later ones can use values from the responses to earlier ones.
+// may consist of several requests. Later requests can use values from the responses to earlier requests.
 //
 // In its requests, "${name}" is replaced in each iteration by
 //
@@ -40,7 +40,7 @@ const FunctionPrefix = "function:"
 type Iteration struct {
 	Rows   rows.Table // IsZero: no data file
 	Steps  []Step     // in their order; none: the target itself is the only request
-	Values []Value    // of earlier workflows, under "workflow.name"; the gate adds them
+	Values []Value    // the values of earlier workflows, under "workflow.name"; the gate adds them
 	// Generated is set if requests use values that package generate makes.
 	Generated bool
 	// Seed makes random values and pauses the same in each run. With 0, they differ from job to job.
@@ -48,8 +48,8 @@ type Iteration struct {
 	// Defined are values that the iteration has from its start. Each may use earlier defined values, and any
 	// placeholder except the values of steps. A value that is exactly "${name}" keeps the JSON type of name.
 	Defined []Value
-	// RowPer says who takes a new row in a closed plan: PerUser or PerIteration. "": each user if a step is taken only
-	// Once, otherwise each iteration.
+	// RowPer says when a new row is taken in a closed plan: PerUser or PerIteration. The default, "", is PerUser if any
+	// step has Once set, and otherwise PerIteration.
 	RowPer string
 }
 
@@ -58,19 +58,20 @@ type Step struct {
 	Name   string
 	Target Target        // without an Iteration; later steps can use what it provides
 	Pause  time.Duration // after the response
-	Spread Spread        // of the Pause, which is then the mean
+	Spread Spread        // the random spread of Pause, which is then the mean
 	// Once is set for a step that each user of a closed plan takes only until it has succeeded, such as a login. The
 	// user keeps what it provides, and the Defined values.
 	Once bool
-	Tags []Tag // in addition to those of the workflow
-	// Every has a user take a Once step again when its last success began this long ago, as to renew a token. 0: never.
+	Tags []Tag // in addition to the tags of the workflow
+	// Every makes a user repeat a Once step when its last success began this long ago, for example to renew a token. 0:
+	// never.
 	Every time.Duration
 	// Tries is how often the step is sent at most, with TryPause in between, until its response meets its checks and
 	// has its values. 0: it is not repeated.
 	Tries    uint32
 	TryPause time.Duration
-	// RenewOn has statuses, in the form of a CheckStatus. If a later step fails with one of them, the user takes this
-	// step again, and then the later one. "": none.
+	// RenewOn has statuses, in the form of a CheckStatus. If a later step fails with one of them, the user repeats this
+	// step, and then the failed step. "": none.
 	RenewOn string
 }
 
@@ -126,7 +127,7 @@ func (t Target) Clone() Target {
 	return t
 }
 
-// FillValues is FillProvided with texts.
+// FillValues is like FillProvided, for a lookup that returns strings.
 func (t Target) FillValues(lookup func(name string) (string, bool)) (filled Target, missing string) {
 	return t.FillProvided(texts(lookup))
 }
@@ -187,7 +188,7 @@ func (v Value) Uses() []string { return v.definition().IterationPlaceholders() }
 // definition wraps the text of a defined value in a dummy request, so that Target's placeholder methods work on it.
 func (v Value) definition() Target { return Target{Headers: []Header{{Value: v.Value}}} }
 
-// Define returns a defined value in an iteration, and the first name that has no value.
+// Define evaluates a defined value in an iteration. It also returns the first placeholder that has no value.
 func (v Value) Define(lookup func(name string) (Value, bool)) (defined Value, missing string) {
 	if inside, alone := strings.CutPrefix(v.Value, "${"); alone && strings.IndexByte(inside, '}') == len(inside)-1 {
 		f := filler{lookup: lookup}
@@ -227,7 +228,7 @@ func (a Assignment) source(purpose string) *generate.Source {
 	return generate.NewSource(seed, a.Stream.Workflow, purpose)
 }
 
-// ProvidedBefore reports whether a step before the given one provides the value of a placeholder, or the iteration
+// ProvidedBefore reports whether a step before the given step provides the value of a placeholder, or the iteration
 // defines it.
 func (i *Iteration) ProvidedBefore(step int, name string) bool {
 	if slices.ContainsFunc(i.Defined, named(name)) {
@@ -242,7 +243,8 @@ func (i *Iteration) ProvidedBefore(step int, name string) bool {
 	return false
 }
 
-// RowPerUser reports whether each user of a closed plan keeps one row of the data file, instead of one an iteration.
+// RowPerUser reports whether each user of a closed plan keeps one row of the data file, instead of taking a new row for
+// each iteration.
 func (i *Iteration) RowPerUser() bool {
 	return i.RowPer == PerUser || i.RowPer == "" && slices.ContainsFunc(i.Steps, func(s Step) bool { return s.Once })
 }
@@ -322,7 +324,7 @@ func (i *Iteration) validateDefined() error {
 	return nil
 }
 
-// NeededAfter reports whether a step after the given one uses a value that this one provides.
+// NeededAfter reports whether a later step uses a value that the given step provides.
 func (i *Iteration) NeededAfter(step int, value string) bool {
 	for _, later := range i.Steps[step+1:] {
 		for _, name := range later.Target.IterationPlaceholders() {

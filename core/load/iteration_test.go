@@ -29,7 +29,7 @@ func loginAndOrder() *load.Iteration {
 func TestAStepsValuesAreProvidedToLaterStepsOnly(t *testing.T) {
 	for _, c := range []struct {
 		name     string
-		before   [3]bool // the first step, the second, and the end
+		before   [3]bool // whether the value is provided before the first step, the second step, and the end
 		provides bool
 	}{
 		{"note", [3]bool{true, true, true}, true},

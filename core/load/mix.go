@@ -5,8 +5,9 @@ import "slices"
 // MaxMixed is the maximum number of workflows that share a plan.
 const MaxMixed = 64
 
-// Mix divides the plan over workflows that share it, in proportion to weights. Together they are exactly the plan, and
-// at any time each has had its part of the arrivals so far, give or take a few. The weights have the bounds of Split.
+// Mix divides the plan over workflows that share it, in proportion to weights. Together the parts are exactly the plan,
+// and at any time each workflow has had its proportion of the arrivals so far, within a few arrivals. The weights have
+// the same bounds as in Split.
 //
 // The list of weights is split in two, recursively. At each split, one half with weight w of the total s gets arrival i
 // if i*w/s reaches a new whole number at i. The other half gets the remaining arrivals.
@@ -59,7 +60,7 @@ func (p Plan) Weight() (part, of uint64) {
 	return part, of
 }
 
-// mixed returns the plan of this plan's workflow as a whole, over all workers.
+// mixed returns the plan of the whole workflow, over all workers, of which p is a part.
 func (p Plan) mixed() Plan {
 	own := slices.IndexFunc(p.Shares, func(s Share) bool { return !s.Mixed })
 	if own >= 0 {
@@ -85,7 +86,7 @@ func (s Share) part(n uint64) uint64 {
 	return n
 }
 
-// position returns which of the common arrivals is number i of this part.
+// position returns the number that arrival i of this part has among the arrivals that were split.
 func (s Share) position(i uint64) uint64 {
 	of, first, width := uint64(s.Of), uint64(s.First), uint64(s.Width)
 	switch {

@@ -49,7 +49,7 @@ func TestWorkflowsThatShareAPlanHaveExactlyItsArrivals(t *testing.T) {
 	})
 }
 
-// A rate of 7 and 3 is not 7 of one and then 3 of the other.
+// With weights of 7 and 3, the arrivals interleave: one workflow does not get 7 in a row and the other then 3.
 func TestWorkflowsThatShareAPlanTakeTurns(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: time.Second}
 	parts, err := plan.Mix([]uint32{7, 3})

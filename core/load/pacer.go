@@ -6,12 +6,12 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// Pacer walks a plan's schedule. The schedule is absolute: what is due depends only on the clock, not on earlier
-// calls, so a late caller catches up in one burst and no arrival is lost. One task owns it.
+// Pacer walks a plan's schedule. The schedule is absolute: what is due depends only on the clock, not on earlier calls,
+// so a late caller catches up in one burst and no arrival is lost. One task owns it.
 //
-// A change of the plan that comes too late is the exception. The arrivals that it adds in the past are skipped: a burst
-// of them would be a load that nobody has asked for. If the pacer is ahead of the new plan, it waits for the plan: no
-// arrival is taken twice.
+// The exception is a change of the plan that the pacer learns of too late. The arrivals that the change adds in the
+// past are skipped: a burst of them would be a load that nobody has asked for. If the pacer is ahead of the new plan,
+// it waits for the plan: no arrival is taken twice.
 type Pacer struct {
 	schedule *schedule
 	start    core.Instant
@@ -45,7 +45,8 @@ func (p *Pacer) Due(now core.Instant) uint64 {
 	return due - min(due, p.next)
 }
 
-// follow changes the plan, and skips the arrivals that this adds up to the elapsed time at which it became known.
+// follow applies changes to the plan. It skips the arrivals that they add before known, the elapsed time at which the
+// pacer learned of them.
 func (p *Pacer) follow(changes []Change, known time.Duration) {
 	plan, before := p.schedule.plan, max(p.next, p.schedule.due(known))
 	plan.Changes = changes
@@ -54,15 +55,15 @@ func (p *Pacer) follow(changes []Change, known time.Duration) {
 	p.Skip(max(p.schedule.due(known), before) - before)
 }
 
-// Take takes the next arrival and returns its planned instant. There must be one.
+// Take takes the next arrival and returns its planned instant. An arrival must be left.
 func (p *Pacer) Take() core.Instant {
 	at := p.At()
 	p.next++
 	return at
 }
 
-// At returns the planned instant of the next arrival, or the end of a changed plan that has none left. The pacer must
-// not be Finished.
+// At returns the planned instant of the next arrival, or the end of a changed plan that has no arrival left. The pacer
+// must not be Finished.
 func (p *Pacer) At() core.Instant {
 	if p.next >= p.total {
 		return p.start.Add(p.schedule.plan.Duration)
@@ -70,7 +71,7 @@ func (p *Pacer) At() core.Instant {
 	return p.start.Add(p.schedule.at(p.next))
 }
 
-// Number returns the number of the next arrival in the whole plan: see Plan.Number. There must be one.
+// Number returns the number of the next arrival in the whole plan: see Plan.Number. An arrival must be left.
 func (p *Pacer) Number() uint64 { return p.schedule.plan.Number(p.next + p.of.Ahead) }
 
 // Wait returns the time from now until Due is to be called again: until the next arrival is due, or less if the plan

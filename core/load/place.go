@@ -62,8 +62,8 @@ type inForm struct{}
 func (inForm) skip(string)               {}
 func (inForm) encode(value Value) string { return percentEncoded(value.Value) }
 
-// inURL begins with the scheme and host, where nothing can be percent-encoded: a value there may include the path. A
-// URL without them begins with the path.
+// inURL is the context of a URL. It begins in the scheme and host, where nothing can be percent-encoded: a value there
+// may include the path. In a URL without scheme and host, it begins in the path.
 type inURL struct {
 	host   string // the text so far, until the path begins
 	inPath bool
@@ -149,13 +149,13 @@ func (x *inXML) encode(value Value) string {
 	if x.inCDATA {
 		return strings.ReplaceAll(value.Value, "]]>", "]]]]><![CDATA[>")
 	}
-	return html.EscapeString(value.Value) // its five escapes are those of XML, too
+	return html.EscapeString(value.Value) // the five escapes of HTML are also valid in XML
 }
 
 // inParts tracks the part of a multipart body in which the position is.
 type inParts struct {
 	delimiter string
-	header    string // of the present part, so far
+	header    string // the header of the current part, so far
 	content   place  // nil within the header
 }
 
@@ -203,7 +203,7 @@ func (inPointer) encode(value Value) string { return pointerEscapes.Replace(valu
 
 // inPath tracks whether the position is in a string of a JSONPath, which has either kind of quote (RFC 9535, 2.3.1).
 type inPath struct {
-	quote   byte // that ends the present string; 0 outside of one
+	quote   byte // the quote that ends the current string; 0 outside of a string
 	escaped bool
 }
 
@@ -224,7 +224,7 @@ func (p *inPath) skip(text string) {
 
 var inSingleQuotes = strings.NewReplacer(`\\`, `\\`, `\"`, `"`, `'`, `\'`)
 
-// encode makes a string of a value outside of quotes, unless it is JSON or looks like a number.
+// encode turns a value outside of quotes into a quoted string, unless it is JSON or looks like a number.
 func (p *inPath) encode(value Value) string {
 	escaped := (&inJSON{inString: true}).encode(value)
 	switch {

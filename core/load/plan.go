@@ -14,39 +14,42 @@ const (
 	MaxWeight   = 1 << 20 // sum of the weights of one split
 )
 
-// Plan is an open-model load: arrivals at a constant rate, or at one that changes in Stages, whether or not the
-// target keeps up. Arrival i of a whole plan is due when i arrivals' worth of load have passed, which is i / rate
-// after the start of a constant rate, rounded down to a nanosecond; those due before Duration belong to the plan.
-// Every method computes from i alone, in integers, so that nothing drifts and a plan can be started at any position.
+// Plan is an open-model load: arrivals at a constant rate, or at a rate that changes in Stages, whether or not the
+// target keeps up. Arrival i of a whole plan is due when i arrivals' worth of load have passed, which is i / rate after
+// the start of a constant rate, rounded down to a nanosecond. The arrivals that are due before Duration belong to the
+// plan. Every method computes from i alone, in integers, so that nothing drifts and a plan can be started at any
+// position.
 //
-// A Closed plan has users instead of a rate: each sends its next request when the last one has ended, so that a slow
-// target gets fewer. Its position is the number of iterations that were started. See Crowd.
+// A Closed plan has users instead of a rate: each user sends its next request when its previous request has ended, so
+// that a slow target gets fewer requests. The position of a closed plan is the number of iterations that were started.
+// See Crowd.
 //
-// With a Seed, as many arrivals happen at random instants, as those of independent users do (a Poisson process).
+// With a Seed, the same number of arrivals happen at random instants, like the arrivals of independent users (a Poisson
+// process).
 //
-// A plan with Shares is a part of the whole: it has some of the arrivals, at the same instants as in the whole
-// plan. The parts of a split together are exactly the plan.
+// A plan with Shares is a part of the whole: it has some of the arrivals, at the same instants as in the whole plan.
+// The parts of a split together are exactly the plan.
 //
 // Methods require that Validate returns nil.
 type Plan struct {
-	Rate     Rate          // of the whole plan; with Stages, its Count is 0
+	Rate     Rate          // the rate of the whole plan; with Stages, its Count is 0
 	Duration time.Duration // over 0, at most MaxDuration; the sum of the Stages if there are any
 	Shares   []Share       // from the whole to this part, outermost first; none: the whole
 	Stages   []Stage       // how the rate changes, at most MaxStages; none: a constant rate
 	Seed     uint64        // determines random instants; 0: even intervals
 
 	Closed     bool          // the Stages count users; the Rate is zero
-	Pause      time.Duration // of each user between two iterations, at most MaxUserPause
-	Spread     Spread        // of the Pause, which is then the mean
+	Pause      time.Duration // each user's pause between two iterations, at most MaxUserPause
+	Spread     Spread        // the random spread of Pause, which is then the mean
 	Iterations uint32        // how many each user runs; 0: as many as the Duration allows
 
 	Changes []Change // made while the plan ran, in order; at most MaxChanges
 
 	// First is the Number of the first arrival of an open plan, at most 2^62. It lets a job continue the counters and
-	// data rows of an earlier one.
+	// data rows of an earlier job.
 	First uint64
-	// Done is set if users with Iterations were handed over. It has how many iterations each user of this part has
-	// started in earlier attempts, as a sequence of varints.
+	// Done is set if users with Iterations were handed over from another worker. It has how many iterations each user
+	// of this part has started on earlier workers, as a sequence of varints.
 	Done string
 }
 
@@ -56,7 +59,7 @@ type Plan struct {
 type Share struct {
 	First, Width, Of uint32
 	// Mixed is set if the plan was split over workflows: see Plan.Mix. Then the part's arrivals are spread evenly over
-	// the round. There are two parts: one starts at 0, the other one ends at Of.
+	// the round. Such a split has two parts: the first starts at 0, and the second ends at Of.
 	Mixed bool
 }
 
@@ -146,7 +149,7 @@ func (p Plan) Split(weights []uint32) ([]Plan, error) {
 	return parts, nil
 }
 
-// sumOf returns the sum of weights that are within their bounds.
+// sumOf returns the sum of weights, or an error if they are out of bounds.
 func sumOf(weights []uint32) (uint32, error) {
 	if len(weights) == 0 {
 		return 0, invalid("weights", len(weights), "at least 1")

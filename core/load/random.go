@@ -7,16 +7,16 @@ import (
 	"slices"
 )
 
-// random is a fixed number of points, each at a random place of [0, 2^64) that is independent of the others: the
-// instants of a Poisson process whose total is known. They are not stored. Any point is found from the seed
-// alone, by halving: how many of an interval's points are in its first half is a binomial number, drawn from a
-// generator of this interval's own. So every part of a plan sees the same points.
+// random is a fixed number of points, each at an independent random place of [0, 2^64): the instants of a Poisson
+// process whose total is known. The points are not stored. Any point is found from the seed alone, by halving: how many
+// of an interval's points are in its first half is a binomial number, drawn from a generator that belongs to that
+// interval. So every part of a plan sees the same points.
 //
 // The last path of halvings is cached, because neighboring points share most of it. Only one task may use a random.
 type random struct {
 	seed   uint64
-	path   []interval // nested intervals, from the whole range to the one visited last
-	points []uint64   // of the last interval of the path, in order; nil if they are not drawn yet
+	path   []interval // nested intervals, from the whole range to the interval visited last
+	points []uint64   // the points of the path's last interval, in order; nil if they are not drawn yet
 }
 
 // interval is the part [start, start + 2^bits) with the points first to first+count-1.
@@ -33,14 +33,14 @@ func newRandom(seed, count uint64) *random {
 	return &random{seed: seed, path: []interval{{bits: 64, count: count}}}
 }
 
-// point returns point i, counted from 0 in ascending order. There must be one.
+// point returns point i, counted from 0 in ascending order. That point must exist.
 func (r *random) point(i uint64) uint64 {
 	r.leave(func(v interval) bool { return v.first <= i && i < v.first+v.count })
 	points := r.enter(func(_ uint64, second interval) bool { return i >= second.first })
 	return points[i-r.last().first]
 }
 
-// count returns for how many points before is true. It must be true up to some place and false from there on.
+// count returns for how many points before is true. before must be true up to some place and false from there on.
 func (r *random) count(before func(point uint64) bool) uint64 {
 	r.leave(func(v interval) bool { return before(v.start) && !before(v.start|(1<<v.bits-1)) })
 	points := r.enter(func(middle uint64, _ interval) bool { return before(middle) })
@@ -102,8 +102,9 @@ func (r *random) halve(v interval) (first, second interval) {
 		interval{v.start + 1<<width, width, v.first + n, v.count - n}
 }
 
-// binomial returns how many of n coins show heads. Above 4096 coins it throws fewer and scales their deviation from
-// the mean, which keeps mean and variance, and spreads the result evenly over the numbers in between.
+// binomial returns how many of n coins show heads. Above 4096 coins it tosses fewer coins and scales their deviation
+// from the mean, which keeps mean and variance. It then spreads the result evenly over the numbers that the scaling
+// would skip.
 func binomial(n uint64, source *rand.ChaCha8) uint64 {
 	const maxCoins = 4096
 	scale := 0

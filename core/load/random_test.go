@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// In a Poisson process, the numbers of arrivals in equal periods have a variance equal to their mean, and the gaps
-// are exponential. That the total is fixed makes the variance smaller by the share of one period in the plan.
+// In a Poisson process, the numbers of arrivals in equal periods have a variance equal to their mean, and the gaps are
+// exponential. Here the total is fixed, which reduces the variance by the fraction of the plan that one period takes.
 func TestRandomArrivalsAreAPoissonProcess(t *testing.T) {
 	const perPeriod, periods = 50, 2000
 	for seed := range uint64(5) {
@@ -37,8 +37,8 @@ func TestRandomArrivalsAreAPoissonProcess(t *testing.T) {
 	}
 }
 
-// Halves of large numbers are drawn with fewer coins.
-func TestCountsOfLongPeriodsVaryLikeThoseOfAPoissonProcess(t *testing.T) {
+// For large numbers of arrivals, binomial uses an approximation, which must keep the variance.
+func TestCountsOfLongPeriodsHaveThePoissonVariance(t *testing.T) {
 	const seeds = 2000
 	for _, rate := range []uint64{3000, 5000, 1_000_000, 9_999_999} {
 		mean, variance := 0.0, 0.0

@@ -26,10 +26,12 @@ type StepRecorder interface {
 	Step(name string, s Sample)
 }
 
-// RequestRecorder is a StepRecorder that also counts requests when they are sent, and those of iterations one by one.
+// RequestRecorder is a StepRecorder that also counts requests when they are sent, and counts each request of an
+// iteration separately.
 type RequestRecorder interface {
 	StepRecorder
-	// Sending counts a request that is being sent now, in a step or in none (""). Its sample is Counted.
+	// Sending counts a request that is being sent now. step is "" outside of a step. The request's sample has Counted
+	// set.
 	Sending(step string)
 	// Request records how one request of an iteration ended, before the iteration is Done. It is not called for an
 	// iteration that sent nothing, which is Done as NotSent. Every other iteration records at least one request, and a
@@ -43,15 +45,15 @@ type RequestRecorder interface {
 // ExchangeRecorder is a Recorder that wants to see some requests with their responses: Sample.Exchange.
 type ExchangeRecorder interface {
 	Recorder
-	// WantsExchange reports whether a request that ended, or will certainly end, like this should have its Exchange. It
-	// is called for every request, so it must be fast.
+	// WantsExchange reports whether a request with this outcome should have its Exchange. The request has ended, or
+	// will certainly end, in this way. It is called for every request, so it must be fast.
 	WantsExchange(step string, outcome stats.Outcome, status int, cause string) bool
 }
 
 // Exchange is a request and its response.
 type Exchange struct {
 	stats.Exchange
-	// Before is the exchange whose response was a redirect to this one, if the recorder wanted it.
+	// Before is the exchange whose response was a redirect to this request, if the recorder wanted it.
 	Before *Exchange
 }
 
@@ -67,7 +69,7 @@ type Sample struct {
 	Sent    core.Instant // when it was sent; never before Planned
 	End     core.Instant // when it ended
 	Outcome stats.Outcome
-	Status  int // of the response; 0 if there is none
+	Status  int // the status of the response; 0 if there is no response
 
 	Reason   stats.Reason // if NotSent: stats.NoResources, or stats.Cancelled when the load was stopped
 	Cause    string       // what happened, if Status does not show it: one of a small number of fixed texts

@@ -11,7 +11,8 @@ func (p Plan) Arrivals() uint64 { return newSchedule(p).arrivals() }
 // Due returns the schedule position at an elapsed time: how many arrivals are due by then, that instant included.
 func (p Plan) Due(elapsed time.Duration) uint64 { return newSchedule(p).due(elapsed) }
 
-// Before returns how many arrivals are due before an elapsed time: an attempt that starts then skips them.
+// Before returns how many arrivals are due before an elapsed time. A worker that starts the plan at that time skips
+// them.
 func (p Plan) Before(elapsed time.Duration) uint64 {
 	if p.Done != "" && elapsed < p.Duration {
 		done, _ := p.done()
@@ -23,11 +24,11 @@ func (p Plan) Before(elapsed time.Duration) uint64 {
 // Rest returns how many arrivals are due at an elapsed time or later.
 func (p Plan) Rest(elapsed time.Duration) uint64 { return p.Arrivals() - p.Before(elapsed) }
 
-// At returns when arrival i, counted from 0, is due, as time since the plan's start. There must be one, and the plan
-// must not be Closed.
+// At returns when arrival i, counted from 0, is due, as time since the plan's start. That arrival must exist, and the
+// plan must not be Closed.
 func (p Plan) At(i uint64) time.Duration { return newSchedule(p).at(i) }
 
-// schedule is a plan with what is computed once: nothing for a constant rate at even intervals.
+// schedule is a plan with its precomputed data. A constant rate at even intervals needs no such data.
 type schedule struct {
 	plan   Plan
 	curve  *curve  // nil: the rate is constant, and the intervals are even

@@ -12,10 +12,10 @@ import (
 
 // Script is the behavior of a Scripted engine's target. The zero value responds at once with 200.
 type Script struct {
-	Latency time.Duration // minimum time of every response: 0 to 10 m
-	Tail    time.Duration // mean of an exponential tail that is added, limited to 20 means: 0 to 1 m
-	// Of 10,000 requests, drawn at random, Failed get the status 500 and Unknown get no response. The latter
-	// end at the target's timeout, like every response that takes longer.
+	Latency time.Duration // minimum time of every response: 0 to 10 min
+	Tail    time.Duration // mean of an added exponential tail, which is cut at 20 times the mean: 0 to 1 min
+	// Of 10,000 requests, drawn at random, Failed get the status 500 and Unknown get no response. A request without a
+	// response ends at the target's timeout, like every request whose response takes longer than that.
 	Failed, Unknown uint32
 	// Unsent is how many of 10,000 requests are not sent, as if the load generator had run out of files.
 	Unsent uint32

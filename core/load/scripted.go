@@ -37,7 +37,7 @@ type NumberTap interface {
 	Taken(s stats.Stream, number uint64)
 }
 
-// Scripted is the engine for simulations: it plays requests against a Script in virtual time, in batches rather
+// Scripted is the engine for simulations: it simulates requests against a Script in virtual time, in batches rather
 // than with a timer for each. All randomness comes from the node's Rand.
 type Scripted struct{ config ScriptedConfig }
 
@@ -99,7 +99,7 @@ type play struct {
 	wakesAt  core.Instant // when the task planned to wake; arrivals due later were delayed by the node
 }
 
-// mayContinue returns why the run must stop, or nil. Once every arrival is released, the gate is not called.
+// mayContinue returns why the run must stop, or nil. Once every arrival is released, Assignment.Gate is not called.
 func (r *play) mayContinue(ctx context.Context) error {
 	switch {
 	case r.broken():
@@ -110,9 +110,9 @@ func (r *play) mayContinue(ctx context.Context) error {
 	return r.a.MayRelease(ctx)
 }
 
-// release releases the arrivals that are due. Those that became due during a planned sleep count as sent at their
-// planned instants: the delay is this engine's step, not the generator's. Those that became due while the task was
-// late, because the node was paused or slow, are sent now.
+// release releases the arrivals that are due. Arrivals that became due during a planned sleep count as sent at their
+// planned instants: that delay comes from this engine's batching, and a real generator would not have it. Arrivals that
+// became due while the task was late, because the node was paused or slow, are sent now.
 func (r *play) release(now core.Instant) {
 	for range r.pacer.Due(now) {
 		if r.broken() {
@@ -181,7 +181,7 @@ func (r *play) done(s Sample) {
 	}
 }
 
-// provide reports a made-up value for each entry of Target.Provide. The value names the stream that it comes from.
+// provide reports a dummy value for each entry of Target.Provide. The value names the stream that it comes from.
 func (r *play) provide() {
 	if r.a.Provided == nil {
 		return
@@ -224,7 +224,7 @@ func (r *play) result(stopped error) error {
 	return stopped
 }
 
-// drain waits for requests in flight for the drain time. It uses no context, because the run's own has ended.
+// drain waits for requests in flight for the drain time. It uses no context, because the run's context has ended.
 func (r *play) drain(now core.Instant) {
 	until := now.Add(r.a.Drain)
 	r.recordEnded(now)

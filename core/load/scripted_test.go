@@ -132,7 +132,7 @@ func TestNothingIsReleasedAfterTheContextEnded(t *testing.T) {
 	w.at(core.Instant(1010*ms), func() { cancel(cause) })
 	a := assignment(100, 10*time.Second)
 	a.Drain = 90 * ms // not a whole number of steps
-	// Requests of the last 150 ms are in flight; the older half is answered during the drain.
+	// Requests of the last 150 ms are in flight; the earlier half gets responses during the drain.
 	l, err := playUnder(t, ctx, w, load.Script{Latency: 150 * ms}, a)
 	require.ErrorIs(t, err, cause)
 	require.Equal(t, core.Instant(1000*ms), l.released[len(l.released)-1])
@@ -174,7 +174,7 @@ func TestGateIsAskedInTheStepThatReleases(t *testing.T) {
 	require.Less(t, l.released[len(l.released)-1], core.Instant(time.Second))
 }
 
-func TestAUserWithARequestInFlightNeedsTheGateForItsNext(t *testing.T) {
+func TestAUserWithARequestInFlightNeedsTheGateForItsNextRequest(t *testing.T) {
 	cutOff := errors.New("cut off")
 	w := newWorld(1)
 	a := assignment(100, 10*time.Second)
@@ -200,7 +200,7 @@ func (f tapFunc) Released(s stats.Stream, n int, now core.Instant) {
 	f.log.Released(s, n, now)
 }
 
-func TestGateHasNoSayOnceAllIsReleased(t *testing.T) {
+func TestGateIsNotCalledOnceAllArrivalsAreReleased(t *testing.T) {
 	w := newWorld(1)
 	a := assignment(100, time.Second)
 	a.Gate = func() error {
@@ -263,8 +263,8 @@ func TestABrokenEngineFailsAfterWhatItSent(t *testing.T) {
 	require.Len(t, l.samples, 3)
 }
 
-// Whenever a later attempt starts, its arrivals and those due before are the whole plan, and it releases none of
-// them in a burst.
+// Whenever a successor takes over a plan, its arrivals and the arrivals due before its start make up the whole plan. It
+// releases none of its arrivals in a burst.
 func TestALaterAttemptRunsWhatIsDueFromThenOn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := assignment(rapid.Uint64Range(1, 100).Draw(t, "rate"), 2*time.Second)

@@ -11,7 +11,7 @@ import (
 // time would never advance.
 const minIteration = time.Millisecond
 
-// runUsers plays a closed plan.
+// runUsers simulates a closed plan.
 func (r *play) runUsers(ctx context.Context) error {
 	crowd := r.a.Crowd()
 	for {

@@ -83,7 +83,7 @@ func (t Target) ProvidesCredential(name string) bool {
 	return redact.IsSecretName(name)
 }
 
-// maxRedacted is how much of a body is searched for credentials, in bytes. A result keeps only half of that.
+// maxRedacted is how much of a body is searched for credentials, in bytes. A result keeps only half as many bytes.
 const maxRedacted = 2 * stats.MaxExchangeBody
 
 // ValueSource has the values with which a request was made.
@@ -92,13 +92,15 @@ type ValueSource interface {
 	EachValue(visit func(Value))
 }
 
-// WithoutSecrets returns a recorder that passes everything on to another one, without secrets: those of the target, and
-// what is a credential by its name or form. Requests, responses and errors may repeat them anywhere.
+// WithoutSecrets returns a recorder that passes everything on to another recorder, without secrets. It removes the
+// target's secrets, and anything that is a credential by its name or form. Requests, responses and errors may repeat
+// them anywhere.
 func (t Target) WithoutSecrets(to StepRecorder) StepRecorder {
 	return &redactingRecorder{StepRecorder: to, target: t, declared: t.declared()}
 }
 
-// WithoutDeclaredSecrets is like WithoutSecrets, but hides only t.Secrets. It is for a view in which a user debugs.
+// WithoutDeclaredSecrets is like WithoutSecrets, but hides only t.Secrets. It is for output with which users debug
+// their own requests.
 func (t Target) WithoutDeclaredSecrets(to StepRecorder) StepRecorder {
 	return &redactingRecorder{StepRecorder: to, declared: t.declared(), onlyDeclared: true}
 }
@@ -148,7 +150,7 @@ func (r *redactingRecorder) Active(d time.Duration) {
 // WantsExchange implements ExchangeRecorder.
 func (r *redactingRecorder) WantsExchange(step string, outcome stats.Outcome, status int, cause string) bool {
 	to, ok := r.StepRecorder.(ExchangeRecorder)
-	if ok && outcome != stats.OK { // the recorder compares these with the redacted texts that it has kept
+	if ok && outcome != stats.OK { // the recorder compares the cause with the redacted texts that it has kept
 		step, cause = r.declared.Mask(step), r.hideCause(cause, nil)
 	}
 	return ok && to.WantsExchange(step, outcome, status, cause)
@@ -171,7 +173,8 @@ func (r *redactingRecorder) redact(s *Sample) {
 	}
 }
 
-// hideCause is called for each failed request, so it learns the request's values only if the cause has one of them.
+// hideCause removes secrets from the cause of a failure. It is called for each failed request, so it searches the
+// request's values for secrets only if the cause quotes one of them.
 func (r *redactingRecorder) hideCause(cause string, values ValueSource) string {
 	if cause == "" || r.onlyDeclared {
 		return r.declared.Mask(cause)

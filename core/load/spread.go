@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 )
 
-// Spread makes the pauses of users random. The zero value does not.
+// Spread makes the pauses of users random. The zero value keeps them constant.
 type Spread struct {
 	// Width is the maximum distance of a uniformly distributed pause from the mean. If Normal is set, Width is the
 	// standard deviation of a normal distribution, which is limited to the range from 0 to mean + 3*Width.

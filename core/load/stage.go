@@ -7,12 +7,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// MaxStages bounds the stages of a plan. Every shard of a plan carries them, and all shards of a datacenter have to
-// fit into one message.
+// MaxStages bounds the stages of a plan. Every worker's part of a plan carries all stages, and all parts of a
+// datacenter have to fit into one message.
 const MaxStages = 100
 
-// Stage is a part of a plan in which the rate changes evenly from one value to another. Both are counts in the
-// plan's Rate.Per. The same value twice is a constant rate; 0 twice is a pause.
+// Stage is a part of a plan in which the rate changes linearly from From to To. Both are counts in the plan's Rate.Per.
+// Equal values give a constant rate; if both are 0, the stage is a pause.
 type Stage struct {
 	From, To uint64
 	For      time.Duration // over 0

@@ -156,8 +156,8 @@ func anyPlans() *rapid.Generator[load.Plan] {
 	})
 }
 
-// The union of the parts is the plan, and each part knows its position at any time: what a worker needs to resume
-// the part of another.
+// The union of the parts is the plan, and each part knows its position at any time. A worker needs that to resume the
+// part of another worker.
 func TestEveryKindOfPlanCanBeSplitAndResumed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := anyPlans().Draw(t, "plan")
@@ -185,7 +185,7 @@ func TestEveryKindOfPlanCanBeSplitAndResumed(t *testing.T) {
 	})
 }
 
-// A pacer keeps what it has computed; the results must be those of the plan, in any order of calls.
+// A pacer caches what it has computed. Its results must equal the plan's results, in any order of calls.
 func TestPacerAgreesWithItsPlan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := anyPlans().Draw(t, "plan")

@@ -2,7 +2,7 @@ package load
 
 import "github.com/windtunnel/windtunnel/core/wire"
 
-// Tag is a name with a value that reports and metrics have beside a workflow or a step, to group by.
+// Tag is a label of a workflow or a step, by which reports and metrics can be grouped.
 type Tag struct{ Name, Value string }
 
 // Fields implements wire.Message.

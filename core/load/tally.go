@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Tally is the Recorder that a worker passes to an engine and drains at every cut. It may be used from any number
-// of goroutines. The zero value is empty. It must not be copied.
+// Tally is the Recorder that a worker passes to an engine and drains at the end of every window. It may be used from
+// any number of goroutines. The zero value is empty. It must not be copied.
 type Tally struct {
 	// Now is the clock of the samples. If it is set, the tally decides which requests are measured, and Drain returns
 	// them as stats.Tally.Measured. WarmUpEnd is the planned start from which on requests are measured. Neither field
@@ -48,7 +48,7 @@ func (t *Tally) countedAs(step string) string {
 	return step
 }
 
-// shard is used by one goroutine at a time.
+// shard is a part of a Tally with its own lock, which reduces contention. It is used by one goroutine at a time.
 type shard struct {
 	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	tallies [classes]stats.Tally
@@ -107,7 +107,8 @@ const maxUsualDelay = 100 * time.Millisecond
 func (t *Tally) Request(sample Sample) {
 	measured := sample.Measured()
 	measured.Stalled = t.Stalls.Overlap(sample.Sent, sample.End)
-	// The delay of an iteration is counted only when it ends, long after that of its first request has an effect.
+	// An iteration's send lag is counted only when it ends, which may be much later. So a long lag of its request
+	// counts as a stall now.
 	if measured.SendLag > maxUsualDelay && measured.Outcome != stats.Interrupted {
 		measured.Stalled += measured.SendLag
 	}
@@ -124,8 +125,8 @@ func (t *Tally) Active(d time.Duration) {
 	s.mu.Unlock()
 }
 
-// lock locks the first free shard. A single task always gets the first one, which keeps simulated runs
-// deterministic; concurrent goroutines spread over the others.
+// lock locks the first free shard. A single task always gets the first shard, which keeps simulated runs deterministic;
+// concurrent goroutines spread over the other shards.
 func (t *Tally) lock() *shard {
 	last := len(t.shards) - 1
 	for i := range last {

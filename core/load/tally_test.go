@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-func TestTallyLosesNothingBetweenGoroutinesAndCuts(t *testing.T) {
+func TestTallyLosesNothingWithConcurrentRecordsAndDrains(t *testing.T) {
 	const goroutines, each = 8, 20_000
 	var tally load.Tally
 	var all sync.WaitGroup

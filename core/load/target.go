@@ -43,15 +43,14 @@ type Target struct {
 	// host. The response to the last request counts; requests after the first are counted separately
 	// (stats.Counts.Followed). 0: redirects are not followed, and count as ordinary responses.
 	Redirects uint32
-	// RedirectHosts are other hosts that redirects may lead to, such as that of a single sign-on. At most MaxHosts.
-	// After a redirect to another scheme, host or port, the target's credentials are not sent: see
-	// Header.IsCredential.
+	// RedirectHosts are other hosts that redirects may lead to, such as the host of a single sign-on. At most MaxHosts.
+	// After a redirect to another scheme, host or port, the target's credentials are not sent: see Header.IsCredential.
 	RedirectHosts []string
 	// Resolve replaces the addresses of hosts: "shop.example:443:10.0.0.7" connects to 10.0.0.7 for that host and port.
-	// The certificate is still that of the host. At most MaxHosts.
+	// The certificate is still verified against the host's name. At most MaxHosts.
 	Resolve []string
-	// Retries is how often a request is sent again that got no response, or one with status 429, 502, 503 or 504: at
-	// most MaxRetries. The last response counts, with the time of all tries.
+	// Retries is how often a request is sent again after no response, or a response with status 429, 502, 503 or 504:
+	// at most MaxRetries. The last response counts, with the time of all attempts.
 	Retries uint32
 	// Proxy is the URL of an HTTP proxy, with user and password if it wants them: "http://127.0.0.1:3128". "": none.
 	// A Proxy-Authorization among the Headers goes to the proxy only. Resolve has no effect with a proxy.
@@ -62,11 +61,12 @@ type Target struct {
 	Certificate []byte
 	Version     HTTPVersion
 	NoKeepAlive bool // a new connection for every request
-	// Connections is the maximum of open connections of each worker core to one host and port. The wait for one is
-	// response time, and a request fails if it has waited for Timeout. 0: as many as are in flight.
+	// Connections is the maximum of open connections of each worker core to one host and port. The wait for a free
+	// connection counts as response time, and a request fails if it has waited for Timeout. 0: as many as requests are
+	// in flight.
 	Connections uint32
-	// MaxAnswer is how many bytes of a response's body are read; the connection of a longer one is closed. 0: 64 MiB,
-	// which is also the maximum.
+	// MaxAnswer is how many bytes of a response's body are read; the connection of a longer response is closed. 0: 64
+	// MiB, which is also the maximum.
 	MaxAnswer uint32
 	Checks    []Check // what a response must be like to be OK; at most MaxChecks
 	// TypedBody is set if Body is JSON, and a placeholder that forms a whole JSON value keeps the type of its value:
@@ -234,7 +234,8 @@ func (t Target) validateCertificate() error {
 	return nil
 }
 
-// ValidateFilled checks only the fields that can have placeholders: after these were filled, it is enough.
+// ValidateFilled checks only the fields that can have placeholders. That is enough for a valid target whose
+// placeholders were just filled.
 func (t Target) ValidateFilled() error {
 	if !isToken(t.Method) {
 		return invalid("method", quote(t.Method), "an HTTP method")

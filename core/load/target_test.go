@@ -85,7 +85,7 @@ func TestTargetOutOfBoundsNamesItsField(t *testing.T) {
 	}
 }
 
-func TestAURLIsSentAsAPersonMeansIt(t *testing.T) {
+func TestAURLIsPercentEncodedWhereNeeded(t *testing.T) {
 	for typed, want := range map[string]string{
 		"http://h/?q=red shoes":       "/?q=red%20shoes",
 		"http://h/a b/c":              "/a%20b/c",

@@ -14,9 +14,9 @@ type Upload struct {
 	Path   string // on the machine that submitted the job
 	Size   uint64 // bytes
 	SHA256 []byte
-	After  []byte // the body between this file and the next one, or its end
+	After  []byte // the body between this file and the next file, or the end of the body
 
-	Content []byte // of the file; not transmitted, and nil until it is read
+	Content []byte // the file's content; not transmitted, and nil until it is read
 }
 
 // Fields implements wire.Message.

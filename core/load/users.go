@@ -45,7 +45,7 @@ func (p Plan) done() (done progress.Users, ok bool) {
 	return progress.Decode(p.Done, p.Users(), p.Iterations)
 }
 
-// HasRest reports whether load is left at an elapsed time, for an attempt that starts then.
+// HasRest reports whether any load is left at an elapsed time, for a worker that starts the plan then.
 func (p Plan) HasRest(elapsed time.Duration) bool {
 	if p.Uncounted() || p.Changed() && !p.Closed {
 		return elapsed < p.Duration
@@ -53,8 +53,8 @@ func (p Plan) HasRest(elapsed time.Duration) bool {
 	return p.Rest(elapsed) > 0
 }
 
-// NextIteration returns when a user of this closed plan starts the next iteration after one that ended at the given
-// time, at the latest: after the Pause, once there are users, and once the plan is resumed.
+// NextIteration returns the latest time at which a user of this closed plan starts its next iteration, if its previous
+// iteration ended at the given time. That is after the Pause, once the plan has users, and once it is resumed.
 func (p Plan) NextIteration(ended time.Duration) time.Duration {
 	next := p.afterPause(ended + p.Spread.Max(p.Pause))
 	if from, ok := p.userFrom(0, next); ok {
@@ -114,14 +114,14 @@ func (p Plan) userFrom(user uint64, elapsed time.Duration) (from time.Duration, 
 	return 0, false
 }
 
-// Crowd decides when the users of a closed plan start their iterations: each starts the next one a pause after the
-// last has ended. Only one task may use it at a time.
+// Crowd decides when the users of a closed plan start their iterations: each user starts its next iteration a pause
+// after its previous iteration has ended. Only one task may use it at a time.
 type Crowd struct {
 	plan    Plan
-	start   core.Instant // of the plan
+	start   core.Instant // the start of the plan
 	waiting crowdQueue
 	done    []uint32 // iterations of each user that have ended
-	users   uint64   // of the whole workflow
+	users   uint64   // the number of users of the whole workflow
 	before  uint64   // an upper bound on the iterations of each user in earlier attempts
 	pauses  *generate.Source
 	changes func(next uint64) []Change // Assignment.Changes
@@ -156,7 +156,7 @@ func (a Assignment) Crowd() *Crowd {
 	return c
 }
 
-// schedule plans the next iteration of a user, from an instant on, if there is one.
+// schedule plans the next iteration of a user, at or after an instant, if the user has another iteration.
 func (c *Crowd) schedule(user uint32, from core.Instant) {
 	if c.plan.Iterations > 0 && c.done[user] == c.plan.Iterations {
 		return
@@ -180,8 +180,8 @@ func (c *Crowd) Update(now core.Instant) {
 	}
 }
 
-// Next returns the iteration that starts next. ok is false if no user waits for one: each is in an iteration, or has
-// ended. During a pause of the plan, it is always planned a little later than the last Update.
+// Next returns the iteration that starts next. ok is false if no user waits to start: each user is in an iteration, or
+// has ended. During a pause of the plan, the iteration is always planned a little later than the last Update.
 func (c *Crowd) Next() (next Turn, ok bool) {
 	for len(c.waiting) > 0 {
 		next = c.waiting[0]
@@ -199,7 +199,7 @@ func (c *Crowd) Next() (next Turn, ok bool) {
 	return Turn{}, false
 }
 
-// Take starts the next iteration. There must be one.
+// Take starts the next iteration, which must exist.
 func (c *Crowd) Take() Turn {
 	next := c.pop()
 	if c.started != nil {
@@ -218,7 +218,7 @@ func (c *Crowd) pop() Turn {
 	return next
 }
 
-// Ended plans the user's next iteration, after one that ended at an instant.
+// Ended records that a user's iteration ended at an instant, and plans its next iteration.
 func (c *Crowd) Ended(user uint32, at core.Instant) {
 	random := c.pauses.Iteration(c.number(user))
 	c.done[user]++

@@ -16,7 +16,7 @@ func users(n uint64, length time.Duration) load.Plan {
 	return load.WithUsers(load.Stage{From: n, To: n, For: length})
 }
 
-// runUsers plays a closed plan against a target that takes latency for each answer.
+// runUsers simulates a closed plan against a target that takes latency for each response.
 func runUsers(t *testing.T, plan load.Plan, from, latency time.Duration) *log {
 	t.Helper()
 	require.NoError(t, plan.Validate())
@@ -70,7 +70,7 @@ func TestPausesAreRandom(t *testing.T) {
 	require.ErrorContains(t, plan.Validate(), "at least 0 for the shortest one")
 }
 
-// An iteration's number decides what it sends, so a user of a later attempt must not have one again.
+// An iteration's number decides what it sends, so a user on a successor worker must not reuse a number.
 func TestNoNumberOccursTwiceInALaterAttempt(t *testing.T) {
 	plan, seen := users(3, time.Minute), map[uint64]bool{}
 	for _, from := range []time.Duration{0, 5 * time.Millisecond, 20 * time.Second} {
@@ -119,7 +119,7 @@ func TestNumberOfUsersFollowsTheStages(t *testing.T) {
 }
 
 // Over all parts, as many users are active at any time as the job says.
-func TestUsersOfASplitAreExactlyThoseOfThePlan(t *testing.T) {
+func TestUsersOfASplitAddUpToThePlansUsers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		count := rapid.Uint64Range(0, 30)
 		plan := users(1, time.Second)

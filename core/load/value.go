@@ -31,8 +31,8 @@ func (v *Value) Fields(c *wire.Coder) {
 	c.Bool(3, &v.JSON)
 }
 
-// Provide selects a part of a response, a header or a place in a JSON body, that is passed on under a name. It is
-// taken from the first OK response of an attempt that has it.
+// Provide selects a part of a response, a header or a place in a JSON body, that is passed on under a name. Each worker
+// takes it from the first OK response that has it.
 type Provide struct {
 	Name    string // letters, digits, '_' and '-'
 	Header  string // a header's name, or
@@ -44,8 +44,9 @@ type Provide struct {
 	// Decode names the escapes that are removed from the value: "html" for character references such as &#43;, "url"
 	// for percent-encoding, or "" for none.
 	Decode string
-	// Random takes an element of a list instead of the list or its first element: of the results of Path, the matches
-	// of Pattern, or the array that Pointer or Path selects. Only an engine that runs iterations draws one.
+	// Random takes a random element of a list instead of the list or its first element. The list is the results of
+	// Path, the matches of Pattern, or the array that Pointer or Path selects. Only an engine that runs iterations
+	// supports it.
 	Random bool
 }
 

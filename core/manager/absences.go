@@ -17,7 +17,7 @@ const maxAbsences = 16
 // manager's task updates them.
 type absences struct {
 	list      []absence
-	published atomic.Pointer[incident.Record] // for the heartbeats of the gate task; nil without absences
+	published atomic.Pointer[incident.Record] // for the task that sends heartbeats to the gate; nil without absences
 }
 
 // absence is an event of a worker, with the times of the wall clock.
@@ -27,8 +27,9 @@ type absence struct {
 	endedAt core.Instant
 }
 
-// update begins and ends absences by the present state of the members. A silence begins with the last heartbeat before
-// it, and not when the manager notices it. An absence is kept for a time after its end, since the gate may be away.
+// update begins and ends absences by the present state of the workers. A silence begins with the last heartbeat before
+// it, and not when the manager notices it. An absence is kept for a time after its end, since the gate may be
+// unreachable.
 func (l *absences) update(all members, now core.Instant, wall time.Time, keep time.Duration) {
 	unix := func(at core.Instant) incident.Millis { return incident.Millis(wall.Add(at.Sub(now)).UnixMilli()) }
 	before := len(l.list)
@@ -65,7 +66,8 @@ func (l *absences) update(all members, now core.Instant, wall time.Time, keep ti
 	}
 }
 
-// add adds an absence. A full list drops the oldest absence that has ended, and otherwise refuses the new one.
+// add adds an absence. A full list drops the oldest absence that has ended. If no absence has ended, it refuses the new
+// absence.
 func (l *absences) add(a absence) (added bool) {
 	if len(l.list) == maxAbsences {
 		i := slices.IndexFunc(l.list, func(a absence) bool { return !a.Ongoing })

@@ -76,7 +76,8 @@ func validAdopt(in *protocol.Adopt) error {
 	return nil
 }
 
-// adoptJob takes over a job, or further shares of one that was taken over in part: then j is not nil.
+// adoptJob takes over a job, or further shares of a job that was taken over in part: then j is not nil. A share is a
+// workflow's part in this datacenter.
 func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 	if j == nil {
 		j = &job{id: in.Job, token: in.Token, term: m.term}
@@ -173,8 +174,8 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 	return a
 }
 
-// resume asks a worker that registers for the state of its attempts, other than the streams in except. The worker
-// starts no attempt whose job has ended.
+// resume asks a worker that registers for the state of its attempts, other than the streams in except. The worker does
+// not start an attempt whose job has ended.
 func (m *Manager) resume(x *member, except []stats.Stream) {
 	for _, j := range m.jobs {
 		for a := range j.attempts() {
@@ -185,9 +186,9 @@ func (m *Manager) resume(x *member, except []stats.Stream) {
 	}
 }
 
-// giveUpAwaited gives up attempts whose worker has not registered within the longest time a worker may go without
-// an acknowledged heartbeat. Such a worker got its last response before this manager led. It may have reported the end
-// of its attempt all the same, which needs no registration.
+// giveUpAwaited gives up attempts whose worker has not registered within the longest time a worker may go without an
+// acknowledged heartbeat. That worker got its last response before this manager led, so it has stopped by now. It may
+// still have reported the end of its attempt, which needs no registration.
 func (m *Manager) giveUpAwaited(now core.Instant) {
 	if m.untilGiveUpAwaited(now) > 0 {
 		return

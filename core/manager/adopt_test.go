@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// adoption returns a job of two shards, one of which was lost and has a later attempt.
+// adoption returns a job of two shards. The worker of one shard was lost, so that shard has a later attempt.
 func (s *stage) adoption() *protocol.Adopt {
 	split, attempts := protocol.Split{}, []protocol.AdoptedAttempt{}
 	for i := range uint32(2) {
@@ -40,7 +40,7 @@ func (s *stage) adoptNow(in *protocol.Adopt) {
 	require.NoError(s.run, err)
 }
 
-// Until then, cores that seem free may be in use by the jobs that are still to come.
+// Until all jobs are adopted, cores that seem free may be in use by the jobs that are still to come.
 func TestNoSuccessorStartsBeforeAllJobsAreAdopted(t *testing.T) {
 	cutOff := protocol.Running{Ended: true, State: protocol.EndCutOff, Rest: true}
 	set := stage{late: true, adopt: []string{"j", "k"}, running: cutOff, next: true, left: time.Minute}
@@ -59,7 +59,7 @@ func TestNoSuccessorStartsBeforeAllJobsAreAdopted(t *testing.T) {
 	})
 }
 
-// After the stop of a job, a worker refuses its later workflows.
+// A worker that has got the stop of a job would refuse that job's later workflows.
 func TestALostWorkerGetsNoStopOfAWaitingJob(t *testing.T) {
 	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		waiting := s.adoption()
@@ -90,7 +90,7 @@ func TestAnAdoptionInPartsIsCompleteWithTheLast(t *testing.T) {
 		require.ErrorIs(r, err, rpc.Busy, "the cores that seem free may be in use")
 		s.adoptNow(first)
 		s.adoptNow(last)
-		s.adoptNow(first) // a duplicate of the network
+		s.adoptNow(first) // a message that the network has duplicated
 		s.sleep(time.Second)
 		require.Empty(r, s.stops)
 		require.Len(r, s.runs, 4, "each attempt once")
@@ -203,7 +203,7 @@ func TestANewManagerAsksHowAnAttemptEnded(t *testing.T) {
 	})
 }
 
-func TestAnAdoptedJobThatHadEndedIsStated(t *testing.T) {
+func TestAnAdoptedJobThatHadEndedGetsItsResult(t *testing.T) {
 	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		adopted := s.adoption()
 		adopted.Shares[0].Attempts[0].Final = true

@@ -6,8 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// place chooses workers for a workflow of a job, which is nil if the manager does not know the job yet. It returns nil
-// if there is no room.
+// place chooses workers for a workflow of a job. j is nil if the manager does not know the job yet. It returns nil if
+// there is no room.
 //
 // Core allocation isolates jobs from each other, but the workflows of one job may share cores, since they must run at
 // the same time. A single-core workflow gets a free core or, if there is none, shares its job's cores. It gives its
@@ -38,7 +38,7 @@ func (a *attempt) yields() bool {
 	return a.holdsCores && a.shard.Cores > 0 && a.share.workflow.OwnCores() == 0
 }
 
-// yielded returns how many cores of a worker other workflows of a job can yield.
+// yielded returns how many cores on a worker the other workflows of a job can give up.
 func yielded(j *job, x *member) (cores uint32) {
 	for a := range j.all() {
 		if a.yields() && a.assignedTo(x) {
@@ -86,7 +86,7 @@ func (m *Manager) inheritAdopted() {
 	}
 }
 
-// hasCoresBeside reports whether a job has cores of its own on the worker of an attempt.
+// hasCoresBeside reports whether a job has cores of its own on the worker that runs the given attempt.
 func (j *job) hasCoresBeside(a *attempt) bool {
 	for other := range j.all() {
 		if other.holdsCores && other.shard.Cores > 0 && other.shard.Worker == a.shard.Worker {
@@ -125,7 +125,7 @@ func (m *Manager) allocateCores(s *share, shard protocol.Shard, number uint32, f
 	return a
 }
 
-// hold allocates cores of its worker to an attempt. With 0 cores, the attempt shares cores that are in use.
+// hold allocates cores to an attempt on its worker. With 0 cores, the attempt shares cores that are in use.
 func (m *Manager) hold(a *attempt, cores uint32) {
 	a.shard.Cores, a.holdsCores = cores, true
 	a.cores.Store(cores)

@@ -29,7 +29,7 @@ func TestWorkflowsOfOneJobShareCores(t *testing.T) {
 		name  string
 		held  []uint32
 		w     *protocol.WorkflowSpec
-		cores []uint32 // of the shards; nil: there is no room
+		cores []uint32 // the cores of each shard; nil: there is no room
 	}{
 		{"a free core is its own", []uint32{1, 1, 1}, one, []uint32{1}},
 		{"without one it shares", []uint32{1, 1, 1, 1}, one, []uint32{0}},

@@ -27,14 +27,14 @@ type managerState struct {
 	enter func(s *stage)
 }
 
-// inTerm is the gate's answer to a manager that leads.
+// inTerm returns the gate's response to a manager that leads.
 func inTerm(term uint64) *protocol.GateHello {
 	return &protocol.GateHello{GateBoot: 3, Incarnation: term, Term: term}
 }
 
 func firstLeader() stage { return stage{leads: inTerm(1)} }
 
-// registerAgain makes the manager register again, and the gate answer leads; nil: it does not answer.
+// registerAgain makes the manager register again. The gate responds with leads, or not at all if leads is nil.
 func (s *stage) registerAgain(leads *protocol.GateHello) {
 	s.leads, s.unanswered, s.replaced = leads, leads == nil, true
 	s.sleep(1500 * time.Millisecond)
@@ -111,8 +111,9 @@ var managerRequests = []managerRequest{
 	{protocol.MethodJobEnd, func(job, _ string) wire.Message { return &protocol.JobEnd{Job: job, Token: 5} }},
 }
 
-// managerAnswers is what a manager answers to each request in each state. Two answers are about the job, or by the
-// worker, that it knew when it led, and about or by another one. "-" is no answer.
+// managerAnswers lists a manager's response to each request in each state. Where a row has two responses, the first is
+// for a job or worker that the manager knew when it led, and the second for an unknown job or worker. "-" means no
+// response.
 const managerAnswers = `
 leads
   worker.register               ok
@@ -235,8 +236,8 @@ is leaving
   job.end                       ok
 `
 
-// Every request in every state. What a manager refuses takes no cores. A new state or request is missing in the table
-// until somebody has thought about it.
+// Every request is sent in every state. A refused request takes no cores. A new state or request fails this test until
+// it is added to managerAnswers.
 func TestAnswersOfAManagerInEachState(t *testing.T) {
 	need.Long(t)
 	var table strings.Builder
@@ -272,7 +273,7 @@ func (state *managerState) answerTo(t *testing.T, request managerRequest, job, w
 	return answer
 }
 
-// answerTo makes a request, and describes the answer. After a refusal, the manager holds the same cores as before.
+// answerTo makes a request, and describes the response. After a refusal, the manager holds the same cores as before.
 func (s *stage) answerTo(method string, request wire.Message) string {
 	before := s.program.taken()
 	_, err := call[protocol.Taken](s, method, request)

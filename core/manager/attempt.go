@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// attemptState is the state of an attempt.
+// attemptState is the state of an attempt: one worker's run of its part of a workflow.
 //
 //	allocated ── opened ── starting ─ running ⇄ queried ── finished
 //	                │                    │                    │  its worker died, and the gate may lack its last entry
@@ -92,7 +92,7 @@ const (
 	adoptedEnded         // adopted after the gate had its last entry: the worker is only asked how it ended
 )
 
-// reported says which entries of an attempt have passed through this manager.
+// reported says which of an attempt's entries, its numbered reports of measurements, have passed through this manager.
 type reported uint8
 
 const (
@@ -109,7 +109,7 @@ func (r reported) after(final bool) reported {
 	return max(r, someEntries)
 }
 
-// attempt is one attempt of a shard on one worker. The manager's task owns it.
+// attempt is one run of a shard, which is one worker's part of a workflow. The manager's task owns it.
 type attempt struct {
 	share      *share
 	stream     stats.Stream
@@ -124,7 +124,7 @@ type attempt struct {
 	holdsCores bool          // its cores are not freed yet; also true if it only shares cores
 	end        protocol.EndState
 	reason     string        // why it ended
-	stoppedAt  core.Instant  // by then its worker has certainly stopped
+	stoppedAt  core.Instant  // by this time its worker has certainly stopped
 	counted    *stats.Counts // the attempt's total counts, if known before the gate closes it; else nil
 	provided   []load.Value
 	successor  *successor // set in stateAwaitingSuccessor
@@ -139,8 +139,8 @@ func (a *attempt) assignedTo(x *member) bool {
 	return a.shard.Worker == x.name && a.shard.Incarnation == x.incarnation
 }
 
-// apply changes the state by an event, and reports whether it has changed. Only adoption begins in another state than
-// stateAllocated.
+// apply changes the state by an event, and reports whether it has changed. Only an adopted attempt begins in another
+// state than stateAllocated.
 func (a *attempt) apply(e attemptEvent) bool {
 	before := a.state
 	a.state = before.after(e)
@@ -159,7 +159,7 @@ func (a *attempt) neverRan() { a.counted = &stats.Counts{} }
 // unconfirmed reports whether the attempt has finished, and the gate may still lack its last entries.
 func (a *attempt) unconfirmed() bool { return a.state == stateFinished && !a.applied }
 
-// isLater reports whether the attempt runs the remainder of an earlier one.
+// isLater reports whether the attempt runs the remainder of an earlier attempt.
 func (a *attempt) isLater() bool { return a.stream.Attempt > 1 }
 
 // willReport reports whether more entries of the attempt are expected.

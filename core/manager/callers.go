@@ -9,10 +9,10 @@ import (
 
 // callers records since when workers have been calling a manager that does not lead. They do so only while their leader
 // does not respond. The manager's task writes it, and the gate task reads it.
-type callers struct{ first, last atomic.Int64 } // core.Instant; 0: none has called
+type callers struct{ first, last atomic.Int64 } // core.Instant; 0: no worker has called
 
-// callerHeartbeats is a time in heartbeats. Workers that have not called for this long have found a leader. They count
-// as waiting only after calling for this long, because a starting worker tries each manager once.
+// callerHeartbeats is a duration, in heartbeat intervals. Workers that have not called for this long have found a
+// leader. Workers count as waiting only after calling for this long, because a starting worker tries each manager once.
 const callerHeartbeats = 3
 
 func (c *callers) add(now core.Instant, heartbeat time.Duration) {

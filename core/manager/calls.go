@@ -16,8 +16,8 @@ type response[Reply any] struct {
 	at    core.Instant
 }
 
-// askGate starts a task that calls the leading gate until that responds, or the job is forgotten. The manager's task
-// then calls done, unless that is nil.
+// askGate starts a task that calls the leading gate until the gate responds, or the job is forgotten. The manager's
+// task then calls done, unless done is nil.
 func askGate[Reply any, P interface {
 	*Reply
 	wire.Message

@@ -5,7 +5,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// planChanges returns the changes of the share's plan. Any task may call it.
+// planChanges returns the changes of the plan of a share, a workflow's part in this datacenter. Any task may call it.
 func (s *share) planChanges() []load.Change {
 	if changes := s.changes.Load(); changes != nil {
 		return *changes
@@ -41,7 +41,7 @@ func (m *Manager) sendPlan(a *attempt) {
 	}
 }
 
-// edition returns the edition that a worker needs for the share.
+// edition returns the version of the job format that a worker must understand to run the share.
 func (s *share) edition() uint32 {
 	workflow := s.workflow
 	workflow.Plan.Changes = s.planChanges()

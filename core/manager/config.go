@@ -14,10 +14,10 @@ type Config struct {
 	Datacenter string       // the datacenter that it manages
 	Listen     string       // "host:port" that workers dial
 	Gate       core.Address // the gate's "host:port"; or the addresses of several gates, separated by commas
-	// Place names the machine and the address of the manager, up to 512 bytes. Of several managers of a datacenter one
-	// leads, and the others stand by until it leaves or is lost; but a new process with the leader's Place replaces it
-	// at once. So two running processes must never have the same Place. If it is empty, the endpoint provides a unique
-	// value.
+	// Place names the machine and the address of the manager, up to 512 bytes. Among the managers of a datacenter, one
+	// leads, and the other managers stand by until it leaves or is lost; but a new process with the leader's Place
+	// replaces it at once. So two running processes must never have the same Place. If it is empty, the endpoint
+	// provides a unique value.
 	Place string
 
 	// WorkersEnded says that no worker of an earlier manager still runs, because they ran in that manager's process,
@@ -30,11 +30,11 @@ type Config struct {
 	Grace     time.Duration // added to Dead before a worker's attempts are given up: 0 to 10 min
 	Margin    int           // percent added for clock drift: 0 to 100
 	// GateTimeout is how long load continues while no gate responds to the manager's heartbeats, counted from when the
-	// last acknowledged one was sent: 1 s to 24 h, and at least 3 heartbeats; 0 is the default of 30 s.
+	// last acknowledged heartbeat was sent: 1 s to 24 h, and at least 3 heartbeats; 0 is the default of 30 s.
 	GateTimeout time.Duration
 
 	RelayEvery  time.Duration // how long reports are collected for one relay: 0 to 1 s
-	RelayBuffer int           // entries waiting to be relayed: protocol.MostEntries, 256, to 1,000,000
+	RelayBuffer int           // entries waiting to be relayed: from protocol.MostEntries (256) to 1,000,000
 	RelayBytes  int           // size on the wire of these entries: 4 MiB to 1 GiB; 0 is the default of 16 MiB
 	RelayMost   int           // maximum entries in one relay: 1 to 4,096
 	Commands    int           // queue of commands for the manager's task: 16 to 65,536
@@ -43,8 +43,8 @@ type Config struct {
 	// Retention is how long a job is remembered after its end, 2 s to 24 h. A dispatch or an adoption that arrives
 	// after the end must find that the job has ended, or it would start the job again.
 	Retention time.Duration
-	// StopWithin bounds the shutdown: half of it for shares to end, the rest to relay reports. 0 to 10 min; 0 stops
-	// at once.
+	// StopWithin bounds the shutdown: half of it for running load to end, the rest to relay reports. 0 to 10 min; 0
+	// stops at once.
 	StopWithin time.Duration
 
 	// ExtraFill returns the fill, 0 to 1, of an external resource that adds to backpressure, such as the process's
@@ -59,7 +59,7 @@ const (
 	defaultRelayBytes  = 16 << 20
 )
 
-// Values that rare branches use. Three of them are also bounds of Config.
+// Rare branches use these values. Three of them are also bounds of Config.
 const (
 	minCommands        = 16
 	shortStop          = time.Second

@@ -67,7 +67,8 @@ func withJetStream(use func(jetstream.JetStream) error) error {
 	return use(js)
 }
 
-// messages returns what the stream has. Its leader has stored all of them once it has acknowledged another one.
+// messages returns the messages of the stream. It first publishes a final message: when the leader has acknowledged
+// that, it has stored all earlier messages.
 func messages(ctx context.Context, js jetstream.JetStream) (texts []string, err error) {
 	last, err := js.Publish(ctx, "writes", []byte("the end"))
 	if err != nil {

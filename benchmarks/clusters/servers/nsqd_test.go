@@ -15,7 +15,7 @@ import (
 func TestNsqd(t *testing.T)            { nsqd(t, "-sync-every=1") }
 func TestNsqdWithoutSync(t *testing.T) { nsqd(t) }
 
-// nsqd runs alone: it has no replicas. All messages go through its files.
+// nsqd checks a single nsqd server, because nsqd has no replication. All messages go through its files.
 func nsqd(t *testing.T, args ...string) {
 	c := cluster.New(t)
 	n := c.Start("a", "github.com/nsqio/nsq/apps/nsqd",

@@ -26,8 +26,8 @@ func TestSerfWithoutRetries(t *testing.T) {
 	serf(t, func(string) []string { return []string{"-snapshot=/snapshot"} })
 }
 
-// serf stores nothing but who its members are, which they tell each other over UDP. Agents that have joined must find
-// each other again.
+// serf checks that Serf agents that have joined a cluster find each other again after faults. Serf stores only its list
+// of members, which the agents gossip over UDP.
 func serf(t *testing.T, argsOf func(name string) []string) {
 	c := cluster.New(t)
 	var nodes []*cluster.Node

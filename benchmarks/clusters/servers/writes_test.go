@@ -1,4 +1,4 @@
-// Package servers checks servers that others have written, as they are released. go.mod has them as tools.
+// Package servers checks unmodified releases of third-party servers. go.mod lists them as tools.
 package servers
 
 import (
@@ -21,8 +21,8 @@ type service struct {
 	read    func(context.Context) ([]string, error)
 }
 
-// keepsWrites writes while machines lose their power and are cut off. At the end, all lose it at once. Each write that
-// was acknowledged must be there then.
+// keepsWrites writes while machines lose power and are partitioned. At the end, all machines lose power at once. Each
+// acknowledged write must still be there afterwards.
 func keepsWrites(t *testing.T, c *cluster.Cluster, nodes []*cluster.Node, s service) {
 	retry(t, "do not start", s.prepare)
 	c.Disturb(cluster.PowerCuts, cluster.Partitions)
@@ -80,7 +80,8 @@ func retry(t *testing.T, verdict string, call func(context.Context) error) {
 	fail(t, verdict, fmt.Sprintf("after %v: %v", patience, err))
 }
 
-// fail ends the test as a broken invariant does, so that the verdict is the key of the failure, and counts in the table.
+// fail ends the test as a broken invariant does, so that verdict becomes the key of the failure. The benchmark's table
+// counts failures by that key.
 func fail(t *testing.T, verdict, details string) {
 	t.Helper()
 	message := "the servers " + verdict + ": " + details

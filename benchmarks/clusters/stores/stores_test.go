@@ -1,4 +1,4 @@
-// Package stores checks embedded stores that others have written. Each folder has the program for one of them.
+// Package stores checks third-party embedded stores. Each folder has the program for one store.
 package stores
 
 import (

@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// A task that has succeeded does not run again if its server lives, and Redis is back well within the lease. The
-// library promises only at least one execution, but it has code for this.
+// A task that has succeeded does not run again if its server stays up and Redis is back well within the lease. The
+// library promises only at-least-once execution, but it has code that is meant to prevent this repetition.
 func TestFinishedTasksDoNotRunAgain(t *testing.T) {
 	c := cluster.New(t)
 	cache := c.Redis("cache", "--appendonly", "yes", "--appendfsync", "always", "--hz", "1")

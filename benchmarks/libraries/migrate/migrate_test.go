@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// Each replica of a service migrates the database when it starts. It may give up the lock after 15 s of stalls.
+// Each replica of a service migrates the database when it starts. A replica may stop waiting for the migration lock
+// after 15 s of stalls; that is no failure.
 func TestReplicasStartTogether(t *testing.T) {
 	c := cluster.New(t)
 	db := c.Postgres("db")

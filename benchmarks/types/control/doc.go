@@ -1,3 +1,3 @@
-// Package control has types without known bugs. Its tests fail if ops.Check reports something all the same: that is a
-// false alarm, or a new bug of the module.
+// Package control tests types without known bugs. If ops.Check still reports something, a test fails: that is a false
+// alarm, or a new bug in the type's module.
 package control

@@ -26,7 +26,7 @@ type number int
 
 func (n number) Compare(other queue.Item) int { return int(n - other.(number)) }
 
-// table is a table of one column, as one uses the database.
+// table wraps a database with one table of one column, in the way that programs usually use it.
 type table struct{ *memdb.MemDB }
 
 type row struct{ Name string }

@@ -46,7 +46,7 @@ func TestOnceValue(t *testing.T) {
 		ops.Named("Get", func(f func() int) int { return f() }))
 }
 
-// waiters is a queue as one makes it with a condition variable.
+// waiters is a typical blocking queue, built on a condition variable.
 type waiters struct {
 	mutex sync.Mutex
 	more  *sync.Cond
@@ -133,7 +133,7 @@ func TestNetPipe(t *testing.T) {
 		ops.Named("CloseB", func(e *ends) error { return e.b.Close() }))
 }
 
-// pipes is a listener whose connections are pipes: a bubble has no sockets.
+// pipes is a listener whose connections are pipes, because a synctest bubble cannot use sockets.
 type pipes struct {
 	accepted chan net.Conn
 	closed   chan struct{}

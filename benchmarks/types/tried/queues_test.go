@@ -51,7 +51,7 @@ func TestMPMCQueue(t *testing.T) {
 	ops.Check(t, func() *line { return xsync.NewMPMCQueue[int](2) }, (*line).TryEnqueue, (*line).TryDequeue)
 }
 
-// session is a session with one that answers it.
+// session is a yamux client session, together with the server session at its other end.
 type session struct {
 	*yamux.Session
 	other *yamux.Session

@@ -15,8 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// LeaveStandby takes the result of a call. If the only address of the gates has led to a standby, it closes the
-// connection and returns true: the next call may reach another gate. In a list, each address is one gate.
+// LeaveStandby takes the result of a call. If the gates have a single address and it has led to a standby, LeaveStandby
+// closes the connection and returns true: the next call may reach another gate. With several addresses it does nothing,
+// because each address is then one gate.
 func LeaveStandby(endpoint core.Endpoint, gates *role.Gates, err error) bool {
 	redialer, ok := endpoint.(peers.Redialer)
 	if !ok || gates.Len() > 1 || !errors.Is(err, rpc.StandBy) {

@@ -22,7 +22,7 @@ type Call struct {
 	Err            error
 }
 
-// Answered reports whether the peer has replied, or has refused for good.
+// Answered reports whether the peer has replied, or has refused permanently.
 func (c Call) Answered() bool { return c.Err == nil || rpc.IsPermanent(c.Err) }
 
 // Calls is the rpc.Observer of a role.

@@ -14,7 +14,7 @@ import (
 // true.
 type Claim uint8
 
-// The claims. claimTexts says what each means, and traffic.go which messages show it.
+// These are the claims. claimTexts says what each claim means, and traffic.go says which messages prove it.
 const (
 	// About the node's leader: the gate of a manager, the manager of a worker, or the ledger of a gate.
 	Acknowledged Claim = iota
@@ -84,7 +84,7 @@ type Claims struct {
 	isUsed  bool // a message or a belief has named the peer since the last sweep
 
 	stream stats.Stream // the subject, unless that is a process
-	next   *Claims      // the job, share or attempt that was last looked up right after this one
+	next   *Claims      // a lookup cache: the claims that were looked up right after these, the last time
 }
 
 // Value returns the highest value that a message has shown, or 0.
@@ -118,7 +118,7 @@ type Evidence struct {
 
 	Leader Claims
 
-	rules    *Rules // of the beliefs
+	rules    *Rules // the rules that check the beliefs
 	clock    core.Clock
 	peers    map[uint64]*Claims
 	streams  map[stats.Stream]*Claims
@@ -126,7 +126,7 @@ type Evidence struct {
 	accepted []acceptedRun
 	sweepAt  core.Instant
 
-	gateBoot, term uint64 // of the manager that has acknowledged a call last
+	gateBoot, term uint64 // these identify the manager that has acknowledged a call last
 }
 
 // Peer returns the claims about a process, by its incarnation or boot id.
@@ -146,7 +146,7 @@ func (e *Evidence) Share(job, workflow string) *Claims {
 
 // Attempt returns the claims about an attempt.
 func (e *Evidence) Attempt(stream stats.Stream) *Claims {
-	stream.Datacenter = "" // An adoption does not name it.
+	stream.Datacenter = "" // The message by which a manager adopts a job does not name the datacenter.
 	// A role lists its beliefs in the same order after each step, so most lookups need not hash the stream.
 	before := e.latest
 	if before != nil && before.next != nil && before.next.stream == stream {
@@ -173,7 +173,7 @@ func claimsOf[K comparable](all *map[K]*Claims, key K) *Claims {
 	return c
 }
 
-// ForgetJobs drops the claims about jobs, shares and attempts. Call it when the role has none.
+// ForgetJobs drops the claims about jobs, shares and attempts. Call it when the role has no jobs.
 func (e *Evidence) ForgetJobs() { e.streams, e.latest, e.accepted = nil, nil, nil }
 
 // sweep drops the claims about processes that no message and no belief has named for a minute or two.
@@ -190,8 +190,9 @@ func (e *Evidence) sweep(now core.Instant) {
 	}
 }
 
-// Check calls a function that lists the beliefs of a role: when the loop on wake begins to sleep, or after each step if
-// wake is nil. It also calls it after the step in which ctx ends, because a role may shut down on a wrong belief.
+// Check calls a function that lists the beliefs of a role: whenever the role's task begins to wait on wake, or after
+// each step if wake is nil. It also calls the function after the step in which ctx ends, because a role may shut down
+// on a wrong belief.
 func (e *Evidence) Check(ctx context.Context, env core.Env, wake core.Signal, beliefs func()) {
 	list := func() {
 		beliefs()
@@ -239,7 +240,7 @@ func (e *Evidence) BelievesUpTo(of *Claims, claim Claim, value int64) {
 	}
 }
 
-// subjectOf returns what some claims are about.
+// subjectOf describes the process, job or attempt that the claims are about.
 func (e *Evidence) subjectOf(claims *Claims) string {
 	if claims == &e.Leader {
 		return "its leader"

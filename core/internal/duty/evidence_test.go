@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// failureOf returns the key of the failure of a node that has some traffic, believes something, and ends in that step.
+// failureOf runs a node that has the given traffic, checks the given beliefs, and ends in the same step. It returns the
+// key of the run's failure.
 func failureOf(traffic func(*Calls), beliefs func(*Evidence)) string {
 	outcome := check.Execute(check.Settings{Chooser: choice.NewSeeded(1)}, func(r *check.Run) {
 		w := r.World(sim.Config{})

@@ -18,7 +18,7 @@ type Rules struct {
 	clock core.Clock
 }
 
-// simulator is what the simulator's core.Rules have besides.
+// simulator has the additional methods of the simulator's core.Rules.
 type simulator interface {
 	FailRule(key, name, values string)
 	DescribeLateLoop(at core.Instant) string
@@ -46,7 +46,7 @@ func (r *Rules) FailAs(key, name, format string, values ...any) {
 	r.Rules.(simulator).FailRule(key, name, fmt.Sprintf(format, values...))
 }
 
-// AssertWakesBy fails the run unless WakesBy(at). The subject is what needs the timer, such as the id of a job.
+// AssertWakesBy fails the run unless WakesBy(at) is true. The subject is what needs the timer, such as the id of a job.
 func (r *Rules) AssertWakesBy(at core.Instant, name, subject string) {
 	if !r.WakesBy(at) {
 		s := r.Rules.(simulator)

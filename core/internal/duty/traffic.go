@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// This file says which claims each message shows. It reads no state of a role.
+// This file says which claims about a peer each message proves; see Evidence. It reads no state of the role that is
+// being checked.
 
 // acceptedRun is an attempt that a worker has accepted.
 type acceptedRun struct {
@@ -92,7 +93,7 @@ func (e *Evidence) receivedOrders(l *stops.List) {
 	}
 }
 
-// HasOrderFor reports whether a message has had an order to stop a job. An order may come long before its job.
+// HasOrderFor reports whether any message has carried an order to stop a job. An order may come long before its job.
 func (e *Evidence) HasOrderFor(job string) bool { return slices.Contains(e.ordered, job) }
 
 func (e *Evidence) receivedAdoption(in *protocol.Adopt) {
@@ -197,7 +198,7 @@ func (e *Evidence) returned(c Call) {
 	}
 }
 
-// managerResponded takes the response to a worker, unless it comes from a manager that another one has replaced.
+// managerResponded records a manager's response to a worker, unless that manager has been replaced.
 func (e *Evidence) managerResponded(c Call, isLeaving bool) {
 	reply := c.Reply.(*protocol.ManagerReply)
 	if c.Err != nil || reply.Unknown || reply.GateBoot == e.gateBoot && reply.Term < e.term {

@@ -1,4 +1,4 @@
-// Package fieldtest makes values for tests that must not overlook a field, such as one that is added later.
+// Package fieldtest makes values for tests that must not overlook a field, including fields that are added later.
 //
 // A test encodes, merges or copies the value of [Full], and compares the result with it. A field that the code under
 // test forgets is then zero, and the comparison fails. The values are not valid in any other respect: sums do not add
@@ -14,7 +14,7 @@ import (
 
 // Full returns a T in which no field is zero, exported or not, and in which numbers and strings differ from each other.
 // Each slice has one element; interfaces, maps and functions stay nil. A field with the type of an example gets that
-// example instead, which is necessary for types with invariants and for recursive ones.
+// example instead, which is necessary for types with invariants and for recursive types.
 func Full[T any](examples ...any) *T {
 	f := filler{examples: map[reflect.Type]reflect.Value{}}
 	for _, example := range examples {

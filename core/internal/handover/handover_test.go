@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestReasonIsThatOfReleasedManagers(t *testing.T) {
+func TestReasonMatchesTheReasonOfReleasedManagers(t *testing.T) {
 	require.Equal(t, "its worker stopped it: left", Reason("left"))
 	require.True(t, IsReason(Reason("left")))
 	require.False(t, IsReason("its job had ended"))

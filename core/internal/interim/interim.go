@@ -1,7 +1,9 @@
-// Package interim keeps the newest interim totals (measured.Interim) that a manager or a gate has received.
+// Package interim keeps the newest interim totals (measured.Interim) that a manager or a gate has received. Workers
+// send these running totals while their regular reports are not acknowledged.
 //
-// A [Board] has one value for each stream, which the next one replaces. Workers repeat their totals every second for
-// as long as they are needed, so a board forgets a job soon after the last ones, and is never stored.
+// A [Board] has one value for each stream, that is, for each worker's part of a workflow. A new value replaces the
+// previous value. Workers repeat their totals every second for as long as they are needed, so a board forgets a job
+// soon after its last totals, and is never stored.
 //
 // Not promised: that a board has the totals of all streams of a job, or that they end at the same time.
 package interim
@@ -17,8 +19,8 @@ import (
 )
 
 const (
-	// keepFor is how long the totals of a job are kept after the last of its streams has sent some. The totals of a
-	// worker that has died meanwhile stay for as long as those of the others.
+	// keepFor is how long the totals of a job are kept after any of its streams has last sent totals. The totals of a
+	// worker that has died meanwhile stay for as long as the totals of the other workers.
 	keepFor = 3 * time.Second
 	// The bounds of a Board.
 	maxBytes, maxStreams = 64 << 20, 4096
@@ -33,9 +35,9 @@ type Board struct {
 
 type job struct {
 	id          string
-	first, last core.Instant // when totals have arrived
+	first, last core.Instant // when the job's first and last totals arrived
 	totals      []measured.Interim
-	sizes       []int // of the totals, in bytes on the wire
+	sizes       []int // the sizes of the totals, in bytes on the wire
 }
 
 // Put replaces the totals of a stream. It returns false if the board is full.
@@ -62,7 +64,7 @@ func (b *Board) Put(in *measured.Interim, now core.Instant) bool {
 	return true
 }
 
-// Since returns the totals of the jobs whose first ones arrived at least some time ago.
+// Since returns the totals of the jobs whose first totals arrived at least age ago.
 func (b *Board) Since(age time.Duration, now core.Instant) (all []measured.Interim) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

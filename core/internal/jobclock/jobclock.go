@@ -6,7 +6,8 @@
 //
 //	gate --Reading--> manager --Reading--> worker
 //
-// A wall clock within the bounds is more precise than they are, and is used. Any other one is certainly wrong.
+// A wall clock within the bounds is more precise than they are, and is used. A wall clock outside the bounds is
+// certainly wrong.
 package jobclock
 
 import (
@@ -27,7 +28,7 @@ type Arrival struct {
 
 // Reading is the time of a job at the arrival of a heartbeat.
 type Reading struct {
-	Stamp            uint64 // of the heartbeat
+	Stamp            uint64 // the Stamp of the heartbeat
 	Earliest, Latest stats.Time
 	Measured         bool // the time does not depend on the wall clock of a gate that has continued the job
 }
@@ -58,7 +59,7 @@ func (b Bounds) Read(a Arrival) Reading {
 	return Reading{a.Stamp, b.earliest.At(time.Duration(a.At)), b.latest.At(time.Duration(a.At)), b.measured}
 }
 
-// JobTime is a time that a job's clock has reached.
+// JobTime is a time that a job's clock has certainly reached.
 type JobTime struct {
 	Job      string
 	Earliest stats.Time // 0: not known
@@ -75,7 +76,7 @@ func (t *JobTime) Fields(c *wire.Coder) {
 // JobTimes is a list for a message that must stay comparable, and so cannot have a slice. An empty list is nil.
 type JobTimes struct{ Times []JobTime }
 
-// ListOf returns the list of some times.
+// ListOf wraps times in a JobTimes.
 func ListOf(times []JobTime) *JobTimes {
 	if len(times) == 0 {
 		return nil
@@ -99,8 +100,8 @@ func (b Bounds) TimeOf(job string, now core.Instant) JobTime {
 	return JobTime{job, b.Read(Arrival{At: now}).Earliest, b.measured}
 }
 
-// Correct returns the job's clock, for a node whose wall clock shows wall at now. If that is outside the bounds by more
-// than the tolerance, it also returns how far the wall clock is ahead.
+// Correct returns the job's clock, for a node whose wall clock shows wall at now. If wall is outside the bounds by more
+// than the tolerance, Correct also returns how far the wall clock is ahead.
 func (b Bounds) Correct(wall stats.Time, now core.Instant, tolerance time.Duration) (stats.Clock, time.Duration) {
 	steady := time.Duration(now)
 	earliest, latest := b.earliest.At(steady), b.latest.At(steady)
@@ -111,7 +112,7 @@ func (b Bounds) Correct(wall stats.Time, now core.Instant, tolerance time.Durati
 	return stats.NewClock(middle, steady), wall.Sub(middle)
 }
 
-// RoundTrips remembers when a node's latest heartbeats were answered. It is safe for concurrent use.
+// RoundTrips remembers when a node's latest heartbeats got their responses. It is safe for concurrent use.
 type RoundTrips struct {
 	mu   sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	ring [128]struct{ sent, answered core.Instant }
@@ -146,13 +147,15 @@ func (r *RoundTrips) Bounds(reading Reading, now core.Instant) Bounds {
 	}
 }
 
-// MaxReadingError is how far the time of a job that a node reports may be behind the true one, without any delay.
+// MaxReadingError is how far the time of a job that a node reports may be behind the true time, apart from any delay of
+// the report.
 const MaxReadingError = 2 * time.Second
 
 // MinReported is how far a clock must be off to be named in logs and results.
 const MinReported = time.Second
 
-// Offset is a wall clock that differs from a job's clock: of a worker, or else of a gate that has continued the job.
+// Offset describes a wall clock that differs from a job's clock. The wall clock belongs to a worker, or else to a gate
+// that has continued the job.
 type Offset struct {
 	Worker, Datacenter string
 	Ahead              time.Duration // negative if it is behind

@@ -14,8 +14,8 @@ import (
 
 const epoch = stats.Time(1_800_000_000 * time.Second)
 
-// hop passes bounds on to the next node, with any delays. All monotonic clocks show the same. It returns the time
-// afterwards, and the round trip that limits what that node knows.
+// hop passes bounds on to the next node, with random delays. All monotonic clocks show the same time. It returns that
+// node's bounds, the time afterwards, and the round trip that limits their precision.
 func hop(t *rapid.T, from Bounds, now core.Instant) (Bounds, core.Instant, time.Duration) {
 	delay := func(label string) time.Duration { return time.Duration(rapid.Int64Range(1, 20e9).Draw(t, label)) }
 	var trips RoundTrips
@@ -47,7 +47,7 @@ func TestARightClockIsKeptAndAWrongOneIsCorrected(t *testing.T) {
 	})
 }
 
-func TestWithoutAReadingTheWallClockCounts(t *testing.T) {
+func TestWithoutAReadingTheWallClockIsUsed(t *testing.T) {
 	var trips RoundTrips
 	ofOlderGate := trips.Bounds(Reading{}, 5)
 	clock, ahead := trips.Bounds(ofOlderGate.Read(Arrival{3, 4}), 7).Correct(epoch, 7, 0)

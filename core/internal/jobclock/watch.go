@@ -13,7 +13,7 @@ import (
 type Pulse struct {
 	Source uint64 // identifies the clock: pulses of different sources cannot be compared
 	At     core.Instant
-	Lost   time.Duration // for how long the node knows that this clock has stood still, in all
+	Lost   time.Duration // the total time for which the node knows that this clock was suspended
 }
 
 // Fields implements wire.Message.
@@ -23,8 +23,9 @@ func (p *Pulse) Fields(c *wire.Coder) {
 	c.Duration(3, &p.Lost)
 }
 
-// Watch finds out from the pulses of a peer that this node's monotonic clock has stood still, as it does while a
-// machine is suspended. The wall clock cannot show that, since it also jumps when it is set. One task owns a Watch.
+// Watch compares the pulses of a peer with this node's monotonic clock, to detect that this clock has stood still, as
+// it does while a machine is suspended. The wall clock cannot show that, since it also jumps when it is set. One task
+// owns a Watch.
 type Watch struct {
 	last           Pulse
 	sent, answered core.Instant  // when the last pulse's heartbeat was sent, and when the response came
@@ -65,8 +66,8 @@ func (w *Watch) Take(p Pulse, sent, answered core.Instant) (lost time.Duration) 
 // Behind returns for how long a node's clock has stood still, or 0. own is the job's time by that clock, which was set
 // age ago. wallStep is by how much the node's wall clock has last jumped since then, or 0.
 //
-// A monotonic clock may also drift, and a time that is not measured may be wrong. So unless neither can explain the
-// difference, the wall clock must have jumped too.
+// A difference between t and own has two other possible causes: a monotonic clock may drift, and t may be wrong unless
+// t.Measured is set. If either could explain the difference, it counts only if the wall clock has jumped, too.
 func (t JobTime) Behind(own stats.Time, age, wallStep time.Duration) time.Duration {
 	lost := t.Earliest.Sub(own)
 	switch {

@@ -15,10 +15,10 @@ func (g *Guard) Lock() { g.mu.Lock() }
 // Unlock unlocks g.
 func (g *Guard) Unlock() { g.mu.Unlock() }
 
-// Edge is empty.
+// Edge is a happens-before edge for the race detector. It is empty in this build.
 type Edge struct{}
 
-// Channel is empty.
+// Channel has the happens-before edges of a queue for the race detector. It is empty in this build.
 type Channel struct{}
 
 // Release does nothing.
@@ -42,7 +42,7 @@ func Notify(signal notifier) { signal.Notify() }
 // Wake notifies signal.
 func Wake(signal notifier) { signal.Notify() }
 
-// Query calls f under m, without a switch.
+// Query calls f while it holds m. It is not an interleaving point.
 func (m *Mutex) Query(f func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

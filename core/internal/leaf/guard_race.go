@@ -12,7 +12,7 @@ import (
 // two readers of a read-write lock, and so hide their data races. In a run with sim.Config.DataRaces, the holder of a
 // Guard is hidden from the race detector, and the type announces only the order that it promises.
 type Guard struct {
-	holder detector.Visibility // before Lock
+	holder detector.Visibility // the holder's visibility to the race detector before Lock
 	mu     sync.Mutex          //simvet:allow leaf lock: nothing waits or yields under it
 }
 
@@ -43,8 +43,8 @@ func Acquire(e *Edge) {
 	caller.Acquire(e)
 }
 
-// Channel has the order of a buffered channel. A send happens before the receive of its item. That receive happens
-// before the completion of the send that uses the freed place.
+// Channel has the happens-before order of a buffered channel. A send happens before the receive of its item. That
+// receive happens before the completion of the send that uses the freed place.
 type Channel struct{ sends, receives sequence }
 
 // Send announces that the holder of g has added an item to a queue with the given capacity.
@@ -88,7 +88,7 @@ func Notify(signal notifier) {
 	signal.Notify()
 }
 
-// Wake is like Notify, but does not order the waiter after the caller. The caller holds a Guard.
+// Wake is like Notify, but creates no happens-before edge from the caller to the waiter. The caller holds a Guard.
 func Wake(signal notifier) {
 	if simulated, is := signal.(interface{ NotifyUnordered() }); is {
 		simulated.NotifyUnordered()
@@ -97,8 +97,8 @@ func Wake(signal notifier) {
 	signal.Notify()
 }
 
-// Query calls f under m, without a switch. f must not change what m guards. The caller is ordered after the earlier
-// holders of m, but orders no later one.
+// Query calls f while it holds m, without a task switch. f must not change what m guards. For the race detector, the
+// caller is ordered after the earlier holders of m, but later holders are not ordered after the caller.
 func (m *Mutex) Query(f func()) {
 	caller := detector.HideInternals()
 	defer caller.Restore()

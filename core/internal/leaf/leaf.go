@@ -1,16 +1,16 @@
-// Package leaf has locks under which nothing waits, and which do not hide data races from sim.Config.DataRaces.
+// Package leaf has leaf locks: locks under which nothing waits. They do not hide data races from sim.Config.DataRaces.
 //
 // If a task takes a lock twice and no other task runs in between, its accesses in between look synchronized with all
-// other users of the lock. So some runs switch tasks before a Mutex, and the race detector does not see a Guard. In
-// production both are a sync.Mutex.
+// other users of the lock. So some runs switch tasks before a Mutex is locked, and the race detector does not see a
+// Guard at all. In production both types are a sync.Mutex.
 package leaf
 
 import "sync"
 
-// notifier is a core.Signal.
+// notifier is the part of core.Signal that this package uses.
 type notifier interface{ Notify() }
 
-// Mutex is a sync.Mutex with an optional interleaving point. The zero value has none.
+// Mutex is a sync.Mutex with an optional interleaving point before Lock. The zero value has no such point.
 type Mutex struct {
 	unlocked Edge       // for Query
 	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
@@ -32,7 +32,7 @@ func (m *Mutex) Lock() {
 	m.mu.Lock()
 }
 
-// LockNow locks m without a switch.
+// LockNow locks m without a task switch.
 func (m *Mutex) LockNow() { m.mu.Lock() }
 
 // Unlock unlocks m.

@@ -1,9 +1,9 @@
-// Package progress counts the iterations that each user of a shard has started, so that a successor on another worker
-// runs exactly the remaining ones. Messages carry the counts as load.Plan.Done.
+// Package progress counts the iterations that each user of a worker's load has started, so that a successor on another
+// worker runs exactly the remaining iterations. Messages carry the counts as load.Plan.Done.
 //
-// A worker sends them in the last entry of an attempt that it hands over. The gate stores them, and passes them to the
+// A worker that hands its load over sends the counts in its last report. The gate stores them, and passes them to the
 // successor if they agree with its accounting. Nobody has the counts of a worker that has crashed, so its users do not
-// continue. Cookies and provided values are not handed over: a user takes its once-only steps again.
+// continue. Cookies and provided values are not handed over: a user repeats its once-only steps.
 package progress
 
 import "encoding/binary"
@@ -20,8 +20,8 @@ func (u Users) Encode() string {
 	return string(text)
 }
 
-// Decode returns the counts of some users who each have at most limit iterations. With an empty text, all counts are 0.
-// ok is false if the text has other counts than such ones.
+// Decode decodes the counts of the given number of users, who each have at most limit iterations. With an empty text,
+// all counts are 0. ok is false if the text has another number of counts, or a count above limit.
 func Decode(text string, users uint64, limit uint32) (u Users, ok bool) {
 	u = make(Users, users)
 	if text == "" {

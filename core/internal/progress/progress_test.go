@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestDecodeTakesOnlyCountsOfThePlan(t *testing.T) {
+func TestDecodeAcceptsOnlyCountsThatFitThePlan(t *testing.T) {
 	text := Users{0, 300, 7}.Encode()
 	got, ok := Decode(text, 3, 300)
 	require.True(t, ok)

@@ -23,7 +23,7 @@ type Ping struct{}
 // Fields implements wire.Message.
 func (*Ping) Fields(*wire.Coder) {}
 
-// IsAlive reports whether the result of a ping comes from its receiver.
+// IsAlive reports whether the result of a ping is a response from the pinged process, and not a network error.
 func IsAlive(err error) bool {
 	var refusal *rpc.RemoteError
 	return err == nil || errors.As(err, &refusal)

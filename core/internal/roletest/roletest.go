@@ -1,9 +1,9 @@
-// Package roletest lets the tests of a role see what its peers do not: its log, its facts, its counters, and whether it
-// wastes timers or CPU time.
+// Package roletest lets the tests of a role, such as a gate or a worker, see what its peers cannot see: its log, its
+// facts, its counters, and whether it wastes timers or CPU time.
 //
-// A test starts its node with the Env of [Recorder.Wrap], runs its script, and then asks the [Recorder]. The test also
-// chooses which rare branches the node takes: the simulator no longer draws them. Nothing here is safe for the
-// concurrent tasks of a real node.
+// A test starts its node with the Env of [Recorder.Wrap], runs its script, and then asks the [Recorder]. The test, not
+// the simulator, chooses which rare branches the node takes. Nothing here is safe for the concurrent tasks of a real
+// node.
 package roletest
 
 import (

@@ -1,7 +1,9 @@
-// Package stall records when a worker stood still, as after Ctrl-Z, in a suspended machine or without CPU time.
+// Package stall records when a worker's process did not run, as after Ctrl-Z, in a suspended machine or without CPU
+// time.
 //
 // A response that arrives during a stall is read only afterwards, so its time says little about the target. A late
-// request reveals a stall only if one is due meanwhile, and users who wait for their responses have none due.
+// request reveals a stall only if a request is due during the stall, and no request is due for users who wait for their
+// responses.
 //
 // So a task of the worker calls [Log.Beat] each time before it sleeps. If it wakes clearly too late, that is a stall.
 package stall
@@ -24,8 +26,8 @@ const (
 	maxKept = 1024
 )
 
-// Interval returns the longest time for which a beat may be planned ahead, in a job with windows of a size. A stall
-// between two beats goes unnoticed. With the default size, each stall of 200 ms is noticed.
+// Interval returns the maximum time between two calls of Log.Beat, in a job with the given window size. A stall between
+// two beats goes unnoticed. With the default size, each stall of 200 ms is noticed.
 func Interval(window time.Duration) time.Duration {
 	if window > 250*time.Millisecond {
 		return MaxInterval
@@ -33,7 +35,7 @@ func Interval(window time.Duration) time.Duration {
 	return 90 * time.Millisecond
 }
 
-// Span is a stall. It began after the beat at From and before the next one was Due, and lasted until To.
+// Span is a stall. It began between From, the time of a beat, and Due, when the next beat was due. It lasted until To.
 type Span struct{ From, Due, To core.Instant }
 
 // Log has the recent stalls. One task calls Beat, and any number may call the other methods. A Log that has had no beat
@@ -42,7 +44,7 @@ type Log struct{ state atomic.Pointer[state] }
 
 // state is immutable.
 type state struct {
-	beat, due core.Instant // the last beat, and the next one
+	beat, due core.Instant // the time of the last beat, and when the next beat is due
 	stalls    []Span       // the oldest first
 }
 
@@ -59,7 +61,8 @@ func (l *Log) Beat(now core.Instant, next time.Duration) {
 }
 
 // Between iterates over the parts of stalls that lie between two instants, the newest first. to must not be in the
-// future. A stall counts before its closing beat, because any task may be the first to run after it.
+// future. A stall is included even before the beat that records its end, because any task may be the first to run after
+// it.
 func (l *Log) Between(from, to core.Instant) iter.Seq[Span] {
 	return func(yield func(Span) bool) {
 		yieldPart := func(s Span) bool {
@@ -77,8 +80,8 @@ func (l *Log) Between(from, to core.Instant) iter.Seq[Span] {
 	}
 }
 
-// Overlap returns for how long at most the process stood still while a request was in flight. A short request has not
-// waited for the end of a stall, so most requests need no look at the log.
+// Overlap returns for how long at most the process was stalled while a request was in flight. A short request cannot
+// have spanned a stall, so most requests need no look at the log.
 func (l *Log) Overlap(sent, ended core.Instant) (sum time.Duration) {
 	if ended.Sub(sent) <= maxLate {
 		return 0

@@ -1,4 +1,4 @@
-// Package stops keeps the cancellations that no ledger has yet.
+// Package stops keeps the cancellations that are not stored in a ledger yet.
 //
 // A gate turns a client's cancellation into an [Order], whether or not it leads. Each node that gets the order keeps it
 // in a [List], stops the job's load, and passes it on:
@@ -6,8 +6,9 @@
 //	client --> any gate --> managers --> workers
 //	next leading gate <-- next manager <-- workers
 //
-// A gate that stands by does not know whose job it is. So an order has the rights of its client, and whoever has the
-// job compares them with the job's [Owner]. Managers forget an order when a leading gate reports it as settled.
+// A gate that stands by does not know whose job it is. So an order has the rights of its client, and each node that
+// knows the job compares them with the job's [Owner]. Managers forget an order when a leading gate reports it as
+// settled.
 //
 // A worker may cancel nothing, so in a cluster with certificates the gate signs each order, and a manager takes from
 // workers only what a gate has signed.
@@ -74,7 +75,7 @@ func (o Order) SignedBy(gate core.Endpoint) Order {
 	return o
 }
 
-// IsOfGate reports whether a manager's endpoint finds that a gate has signed the order.
+// IsOfGate reports whether a gate has signed the order. It verifies the signature with a manager's endpoint.
 func (o Order) IsOfGate(manager core.Endpoint) bool {
 	notary, is := manager.(peers.Notary)
 	if !is {
@@ -96,7 +97,7 @@ type List struct{ Orders []Order }
 // Fields implements wire.Message.
 func (l *List) Fields(c *wire.Coder) { wire.List(c, 1, &l.Orders) }
 
-// The bounds of a list, with which it fits into a message.
+// These bounds ensure that a List fits into a message.
 const (
 	maxOrders   = 512
 	maxOfClient = 128
@@ -117,8 +118,8 @@ func (l *List) Has(o Order) bool {
 	return slices.ContainsFunc(l.All(), func(x Order) bool { return x.unsigned() == o.unsigned() })
 }
 
-// With returns the list with further orders, and how many orders it has dropped for its bounds. A client with too many
-// orders loses its oldest one, so it cannot displace the orders of others.
+// With returns the list with further orders, and how many orders it has dropped to stay within its bounds. A client
+// with too many orders loses its own oldest order, so it cannot displace the orders of other clients.
 func (l *List) With(orders ...Order) (_ *List, dropped uint64) {
 	for _, o := range orders {
 		all := l.All()
@@ -155,7 +156,7 @@ func (l *List) Stops(job string, of *Owner) bool {
 // Request has what a manager tells every gate, whether or not it leads.
 type Request struct {
 	Orders  *List
-	Interim []measured.Interim // which may make a client stop a job
+	Interim []measured.Interim // running totals, from which a client may decide to stop a job
 }
 
 // Fields implements wire.Message.

@@ -1,9 +1,10 @@
 // Package usertime measures the load of a plan with users but without a number of iterations. How many requests such a
-// plan sends depends on the target. How many users run for how long does not, so it shows whether load was lost.
+// plan sends depends on the target. User time, the sum of the times for which its users run, does not depend on the
+// target, so it shows whether load was lost.
 //
-// The gate computes the planned time of a shard, and the time between two attempts. A worker computes the time of its
-// stalls. A ramp counts as a straight line, although its users start one by one, so the time of a ramp may be off by
-// half a user.
+// The gate computes the planned user time of each worker, and the time lost until a successor replaces a worker. A
+// worker computes the time lost to its stalls. A ramp counts as a straight line, although its users start one by one,
+// so the time of a ramp may be off by half a user.
 package usertime
 
 import (

@@ -22,7 +22,7 @@ var ErrFailed = errors.New("simulated disk: input/output error")
 
 // Faults are what goes wrong on a disk. The zero value is a perfect disk without latency.
 type Faults struct {
-	Latency time.Duration // maximum duration of a write; each draws its own
+	Latency time.Duration // maximum duration of a write; each write draws its own duration
 	// Rates per 1,000 writes. Failed writes have no effect, Unacknowledged writes take effect but report a failure, and
 	// Full writes find no space left.
 	Failed, Unacknowledged, Full int
@@ -40,8 +40,8 @@ type Disk struct {
 	writes  int
 }
 
-// Open returns the ledger for a process that has just booted. A write that a crash interrupted is there or is not, but
-// never in part.
+// Open returns the ledger for a process that has just booted. A write that a crash interrupted is either applied
+// completely or not at all.
 func (d *Disk) Open(env core.Env) ledger.Ledger {
 	if d.records == nil {
 		d.records = map[string]string{}
@@ -70,7 +70,7 @@ func (d *Disk) apply() {
 	d.writing = nil
 }
 
-// opened is a Disk in the hands of one process.
+// opened is a Disk that one process has opened.
 type opened struct {
 	disk *Disk
 	env  core.Env

@@ -15,8 +15,8 @@ import (
 )
 
 // Server is a ledger on a node of its own, for several gates on other nodes. Like a [Disk], it outlives the processes
-// of its node. What can go wrong with it is what can go wrong with its node and with the network: it may be down,
-// paused or cut off in one direction, requests and responses may be lost, late, or arrive twice, and its clock drifts.
+// of its node. Its faults are the faults of its node and of the network: it may be down, paused or partitioned in one
+// direction, requests and responses may be lost, late, or arrive twice, and its clock drifts.
 type Server struct {
 	token   uint64
 	commits uint64 // number of the last commit under the current token
@@ -59,7 +59,7 @@ func (s *Server) Run(env core.Env, listen string) error {
 	})
 	rpc.HandleInline(node, methodRead, func(_ core.Address, in *request, r rpc.Responder) { r.Reply(s.page(in.after)) })
 	rpc.HandleInline(node, methodCommit, func(_ core.Address, in *request, r rpc.Responder) {
-		// An older commit is ignored: the commit that overtook it includes its changes.
+		// An overtaken commit is ignored: the later commit includes its changes.
 		if in.token == s.token && in.commit > s.commits {
 			s.commits = in.commit
 			apply(s.records, in.changes)
@@ -181,7 +181,7 @@ func (r *remote) Commit(ctx context.Context, token uint64, changes []ledger.Chan
 	if token != r.token {
 		return ledger.ErrFenced
 	}
-	r.commits++ // each try has its own number: an earlier one that arrives later is ignored
+	r.commits++ // each attempt has its own number, so that the server can ignore an overtaken attempt
 	in := &request{token: token, commit: r.commits}
 	for _, c := range changes {
 		in.changes = append(in.changes, change{c})

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// minSleep is the minimum sleep of the pacer. Shorter sleeps would wake it more often, only to avoid delays that
-	// are too small to matter.
+	// minSleep is the minimum sleep of the pacer, the task that starts requests on time. Shorter sleeps would wake it
+	// more often, only to avoid delays that are too small to matter.
 	minSleep = 50 * time.Microsecond
 	// maxBlocked is the maximum sleep in which the pacer keeps its thread.
 	maxBlocked = time.Millisecond
@@ -37,7 +37,7 @@ type alarm struct {
 	fd  int
 	// file reads from fd. It is nil if no timerfd can be used.
 	file     *os.File
-	blocking int // a timer whose read blocks; -1 if there is none
+	blocking int // a timerfd whose read blocks; -1 if there is none
 	release  func() bool
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// minSleep is the minimum sleep of the pacer.
+// minSleep is the minimum sleep of the pacer, the task that starts requests on time.
 const minSleep = 500 * time.Microsecond
 
 // alarm wakes the pacer.

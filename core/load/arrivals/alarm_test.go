@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// sleeper is an Env with Go's timer.
+// sleeper is an Env that sleeps with Go's own timers.
 type sleeper struct{ core.Env }
 
 func (sleeper) Sleep(ctx context.Context, d time.Duration) error {
@@ -58,7 +58,7 @@ func TestManyAlarmsAreNeverEarly(t *testing.T) {
 	all.Wait()
 }
 
-// BenchmarkAlarm reports how late the pacer wakes, in microseconds, beside Go's timer.
+// BenchmarkAlarm reports how late the pacer wakes, in microseconds, compared with Go's own timers.
 func BenchmarkAlarm(b *testing.B) {
 	a := newAlarm(b.Context(), sleeper{})
 	defer a.close()

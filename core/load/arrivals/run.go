@@ -59,7 +59,7 @@ func Run(
 	return stopped
 }
 
-// pace releases every arrival at its time. It returns nil after the last one, or the reason why it had to stop.
+// pace releases every arrival at its time. It returns nil after the last arrival, or the reason why it had to stop.
 func pace(ctx context.Context, env core.Env, a load.Assignment, to load.Recorder, workers *pool) error {
 	alarm := newAlarm(ctx, env)
 	defer alarm.close()

@@ -119,7 +119,8 @@ func TestUsersStopWithTheirContext(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 }
 
-// A worker that has lost its lease must stop also those users who release their iterations themselves.
+// A worker that has lost its lease must also stop the users without a pause, who start their next iteration without the
+// pacer.
 func TestUsersWithoutAPauseStopWhenTheGateRefuses(t *testing.T) {
 	plan := load.WithUsers(load.Stage{From: 1, To: 1, For: time.Hour})
 	plan.Iterations = 100
@@ -140,7 +141,7 @@ func TestUsersWithoutAPauseStopWhenTheGateRefuses(t *testing.T) {
 	require.EqualValues(t, 5, done.Load())
 }
 
-func TestAUsersOwnPauseIsAddedToThatOfThePlan(t *testing.T) {
+func TestAUsersOwnPauseIsAddedToThePlansPause(t *testing.T) {
 	plan := load.WithUsers(load.Stage{From: 1, To: 1, For: time.Hour})
 	plan.Iterations, plan.Pause = 3, time.Second
 	synctest.Test(t, func(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// users releases the iterations of a closed plan. Each user has a goroutine, from its first iteration on. A user whose
-// next iteration is due at once releases that iteration itself, which saves two goroutine switches; pace releases all
-// other iterations.
+// users releases the iterations of a closed plan, in which a fixed set of users wait for their responses. Each user has
+// a goroutine, from its first iteration on. A user whose next iteration is due at once releases that iteration itself,
+// which saves two goroutine switches; pace releases all other iterations.
 type users struct {
 	ctx context.Context
 	env core.Env
@@ -23,7 +23,7 @@ type users struct {
 	work    []chan load.Turn // a channel for each user; only pace changes the slice
 	changed chan struct{}    // a user waits for pace, or has ended
 
-	mu       sync.Mutex // guards the rest, and the calls of the assignment's gate
+	mu       sync.Mutex // guards the fields below, and the calls of Assignment.Gate
 	crowd    *load.Crowd
 	inFlight int
 	stopped  bool // nothing more is released
@@ -71,7 +71,7 @@ func (u *users) pace() error {
 }
 
 // releaseDue releases a burst of the iterations that are due, and returns the time until the next iteration. ended is
-// true if there will be none: err then says why the run had to stop, or is nil if all users have ended.
+// true if there will be no further iteration: err then says why the run had to stop, or is nil if all users have ended.
 func (u *users) releaseDue() (wait time.Duration, ended bool, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -118,7 +118,7 @@ func (u *users) start(turn load.Turn) {
 	u.work[turn.User] <- turn
 }
 
-// ended plans the next iteration of a user, and releases it if it is due before all others.
+// ended plans the next iteration of a user, and releases it if it is due before all other iterations.
 func (u *users) ended(user uint32, pause time.Duration) (next load.Turn, released bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -83,7 +83,7 @@ func findTable(text string, options Options) (l layout, body []row, err error) {
 	return l, body, err
 }
 
-// belowNotes looks for a table with several columns below a title, which has no separators.
+// belowNotes looks for a table with several columns below a title or notes, whose lines have no separators.
 func belowNotes(text string, skipped int, single []row, named []string) (rune, []row) {
 	sample := text
 	if lines := strings.SplitAfterN(text, "\n", 5*maxNotes); len(lines) == 5*maxNotes {
@@ -187,8 +187,8 @@ func (l *lines) isQuote(line, column int) bool {
 
 var separators = []rune{',', ';', '\t', '|'}
 
-// detectSeparator returns the separator with which most of the first rows have the same number of values. If there are
-// several, it returns the one with the most values.
+// detectSeparator returns the separator with which most of the first rows have the same number of values. Among several
+// such separators, it returns the separator that gives the most values.
 func detectSeparator(text string) rune {
 	const sampledRows = 20
 	best, score := noSeparator, 0

@@ -26,7 +26,7 @@ type File struct {
 type Options struct {
 	Columns   []string // names of the columns, for a file without a title row
 	Encoding  string   // such as "windows-1252"; by default UTF-8, or UTF-16 with a byte order mark
-	Separator rune     // by default the one with which the rows have the same number of values
+	Separator rune     // by default, the separator that gives all rows the same number of values
 	// KeepCommas leaves 12,50 as it is in a file that is separated by semicolons.
 	KeepCommas bool
 	// Warn is called for a row that is read as data, but looks like something else. It may be nil.
@@ -44,7 +44,7 @@ type Error struct {
 // ErrTooLarge matches the errors of Read and Parse for files that Index can read.
 var ErrTooLarge = errors.New("too large to be sent with a job")
 
-// Is reports whether the error is of a kind, for errors.Is.
+// Is makes errors.Is match ErrTooLarge.
 func (e *Error) Is(kind error) bool { return kind == ErrTooLarge && e.tooLarge }
 
 func (e *Error) Error() string {

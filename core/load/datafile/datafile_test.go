@@ -29,7 +29,7 @@ func encoded(t *testing.T, e encoding.Encoding, text string) string {
 
 func crlf(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
 
-// The same table, as programs and people save it.
+// The cases are the same table in the different forms in which programs and people save it.
 func TestOneTableIsReadAlikeHoweverItWasSaved(t *testing.T) {
 	want, err := datafile.Parse([]byte(clean), datafile.Options{})
 	require.NoError(t, err)

@@ -10,7 +10,7 @@
 //   - UTF-8 with and without a byte order mark, UTF-16, and any encoding that is named in Options
 //   - values separated by commas, semicolons, tabs or vertical bars
 //   - lines that end with LF, CR LF or CR; empty rows, and empty columns at the end
-//   - a table alone, and one below a title, notes or units
+//   - a table alone, and a table below a title, notes or units
 //   - 12,50 and 12.50, in a file that is separated by semicolons, as spreadsheets save it where the comma is the
 //     decimal separator
 //   - {"name": "x"} a line (JSON Lines), and a JSON array of such objects

@@ -38,8 +38,8 @@ func decode(data []byte, name string) (string, error) {
 	return text, nil
 }
 
-// notUTF8 reports the first characters that are not UTF-8. Which encoding they have is not guessed: the wrong one
-// would send wrong names without anybody noticing.
+// notUTF8 returns an error about the first characters that are not UTF-8. It does not guess their encoding: with a
+// wrong guess, requests would have garbled names without anybody noticing.
 func notUTF8(text string) error {
 	at := 0
 	for at < len(text) {

@@ -60,7 +60,7 @@ func Index(path string, options Options) (rows.Table, error) {
 	return x.finish()
 }
 
-// withoutPath returns the reason of an error of package os.
+// withoutPath returns the cause of an error of package os, without the file's path.
 func withoutPath(err error) error {
 	var reason *os.PathError
 	if errors.As(err, &reason) {
@@ -74,13 +74,13 @@ type indexer struct {
 	options  Options
 	block    int // minimum size of a block, in bytes
 	table    rows.Table
-	layout   layout          // of a CSV file
+	layout   layout          // the layout of a CSV file
 	decimals decimals        // finds the CSV columns with decimal commas
 	isText   map[string]bool // for each column of a JSON file, whether any value is a string
 	lines    int             // number of lines before the current block
 }
 
-// readHead finds out what the rows look like, and where the first one is.
+// readHead detects the format of the rows, and where the first row begins.
 func (x *indexer) readHead(file io.Reader) error {
 	data, err := io.ReadAll(io.LimitReader(file, headSize))
 	if err != nil {
@@ -90,7 +90,7 @@ func (x *indexer) readHead(file io.Reader) error {
 	if cut {
 		data = data[:bytes.LastIndexByte(data, '\n')+1]
 	}
-	if bytes.IndexByte(data, 0) >= 0 || !isUTF8(x.options.Encoding) { // UTF-16 has zeros.
+	if bytes.IndexByte(data, 0) >= 0 || !isUTF8(x.options.Encoding) { // UTF-16 text contains zero bytes.
 		return errorAt(0, "a file of this size must be UTF-8: convert it")
 	}
 	text, err := decode(data, "")
@@ -163,7 +163,7 @@ func (x *indexer) readBlocks(from *bufio.Reader) error {
 	}
 }
 
-// nesting tells whether a text may end after a line, or is inside a value or an object.
+// nesting tracks whether the text read so far ends inside a quoted value or a JSON object, where no block may end.
 type nesting struct {
 	isJSON, inString, escaped bool
 	depth                     int

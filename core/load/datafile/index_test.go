@@ -21,8 +21,8 @@ func file(t *testing.T, text string) string {
 	return path
 }
 
-// A file that is read row by row means the same as one that is sent with the job.
-func TestRowsInAFileAreThoseOfTheWholeFile(t *testing.T) {
+// A file that is read row by row gives the same rows as a file that is sent with the job.
+func TestAnIndexedFileHasTheSameRowsAsAParsedFile(t *testing.T) {
 	var plain, german, quoted, objects strings.Builder
 	for i := range 4000 {
 		fmt.Fprintf(&plain, "%d,u%d@shop.example,%d.5\n", i, i, i)

@@ -11,9 +11,9 @@ import (
 // maxNotes is how many rows above the names of the columns are looked at.
 const maxNotes = 20
 
-// notesAbove returns how many rows stand above the names of the columns: a title, notes, or units. They have values in
-// few columns, and the names are the first row that has one for every column. certain is false if that row could as
-// well be the first one with data, below a row that lacks names.
+// notesAbove returns how many rows stand above the header row: a title, notes, or units. Such rows have values in few
+// columns, and the header is the first row that has a value in every column. certain is false if that row could as well
+// be the first row of data, below a header that lacks some names.
 func notesAbove(all []row) (n int, certain bool) {
 	for n := range all[:min(len(all)-1, maxNotes)] {
 		if namesAll(all[n:]) {
@@ -38,7 +38,7 @@ func filled(r row) (columns []int) {
 	return columns
 }
 
-// namesAll reports whether the first row has a value for every column that the others use.
+// namesAll reports whether the first row has a value for every column that the other rows use.
 func namesAll(all []row) bool {
 	names := filled(all[0])
 	for _, r := range all[1:] {
@@ -138,7 +138,7 @@ func countData(all []row, column int) (n int) {
 	return n
 }
 
-// noName matches values that are not the name of a column: numbers, dates, and addresses of mail and pages.
+// noName matches values that cannot be the name of a column: numbers, dates, email addresses and URLs.
 var noName = regexp.MustCompile(`^[+-]?[0-9][0-9 .,:/T-]*[%Z]?$|@|://`)
 
 func hasData(r row) bool { return slices.ContainsFunc(r.values, noName.MatchString) }

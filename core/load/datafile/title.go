@@ -59,7 +59,7 @@ func same(values, names []string) bool {
 	return true
 }
 
-// emptyFrom reports whether no row has a value in a column from this one on.
+// emptyFrom reports whether no row has a value in the given column or a later column.
 func emptyFrom(all []row, column int) bool {
 	for _, r := range all {
 		if len(r.values) > column && !blank(r.values[column:]) {

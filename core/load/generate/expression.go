@@ -17,11 +17,11 @@ const MaxString = 1024
 // Expression says how to make a value.
 type Expression struct {
 	kind     kind
-	from, to int64         // of a random number
-	choices  []string      // of a random choice
-	length   int           // of a random string
-	offset   time.Duration // from the present time
-	format   string        // of a time
+	from, to int64         // the range of a random number
+	choices  []string      // the alternatives of a random choice
+	length   int           // the length of a random string
+	offset   time.Duration // the offset of a time from the present
+	format   string        // the format of a time
 	IsNumber bool          // the value is a number, rather than a text
 }
 
@@ -117,7 +117,7 @@ func parseInt(arguments string) (e Expression, err error) {
 	return e, nil
 }
 
-// number matches what JSON has as a number.
+// number matches a JSON number.
 var number = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?$`)
 
 func parseChoice(arguments string) (e Expression, err error) {
@@ -179,7 +179,7 @@ func resembles(name string, isCall bool) bool {
 	return false
 }
 
-// distance returns how many letters must be added, removed or replaced to make b of a.
+// distance returns the edit distance: how many letters must be added, removed or replaced to turn a into b.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for k := range row {

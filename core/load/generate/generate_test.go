@@ -54,7 +54,7 @@ func TestValuesDifferByIterationAndAreTheSameInEachRun(t *testing.T) {
 	}
 }
 
-func TestChoicesAreEven(t *testing.T) {
+func TestChoicesAreUniform(t *testing.T) {
 	counts := map[string]int{}
 	for i := range uint64(6000) {
 		counts[value(t, i, "random.int(-1, 1)")]++
@@ -100,7 +100,7 @@ func TestTypingErrorsAreExplainedAndProgramsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestFractionsAreEvenFromZeroToBelowOne(t *testing.T) {
+func TestFractionsAreUniformFromZeroToBelowOne(t *testing.T) {
 	random := generate.NewSource("seed").Iteration(0)
 	var tenths [10]int
 	for range 5000 {

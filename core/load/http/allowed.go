@@ -16,13 +16,13 @@ import (
 )
 
 // DialAllowed returns a function that connects to allowed targets only, for net/http and the like. The address is
-// checked after its name was resolved, and before anything is sent to it: a refusal is a *targets.NotAllowedError. With
-// nil it connects to all. Connections on "tcp" are spread over the addresses of a name.
+// checked after its name was resolved, and before anything is sent to it: a refusal is a *targets.NotAllowedError. If
+// rules is nil, it connects to any target. Connections on "tcp" are spread over the addresses of a name.
 func DialAllowed(rules *targets.Rules) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return dialSpread(rules, netdial.Lookup, nil)
 }
 
-// dialSpread is DialAllowed with its resolver, and with a function for netdial.Dialer.Skipped.
+// dialSpread is like DialAllowed, but also takes the resolver, and a function for netdial.Dialer.Skipped.
 func dialSpread(
 	rules *targets.Rules, lookup func(context.Context, string) ([]string, error), skipped func(string, error),
 ) dialer {
@@ -112,8 +112,8 @@ func checkBehindProxy(ctx context.Context, rules *targets.Rules, address string)
 const maxLookup = 2 * time.Second
 
 // CheckTarget returns a *targets.NotAllowedError if the client may not connect to the request's host, so that a run can
-// be refused before it begins. It resolves a name only if the decision depends on that. If it cannot, it returns nil:
-// then connecting fails, or is refused.
+// be refused before it begins. It resolves a name only if the decision depends on the name's addresses. If the lookup
+// fails, it returns nil: then connecting fails, or is refused.
 func (c *Client) CheckTarget(ctx context.Context, r *Request) error {
 	rules := c.config.Targets
 	if rules == nil {

@@ -48,7 +48,8 @@ func TestNothingIsSentToATargetThatIsNotAllowed(t *testing.T) {
 	require.ErrorAs(t, e.Run(t.Context(), newMachine(), assignment(url, 100, 100*time.Millisecond), b), &refused)
 	require.Empty(t, b.samples)
 
-	// A request whose host is only known when it is sent, such as one of a step or a redirect, is refused then.
+	// If a request's host is only known when it is sent, as in a step or a redirect, the request is refused at that
+	// time.
 	c, err := NewClient(t.Context(), newMachine(), onlyTargets(t, "::1"))
 	require.NoError(t, err)
 	defer c.Close()
@@ -84,8 +85,8 @@ func TestANameIsDecidedByItsAddresses(t *testing.T) {
 	}
 }
 
-// The job may connect to 127.0.0.1 only by the name localhost, and the worker to everything.
-func TestTheListOfAJobHoldsForProxiesAndRedirects(t *testing.T) {
+// The job's rules allow 127.0.0.1 only by the name localhost. The worker's rules allow everything.
+func TestAJobsAllowedTargetsApplyToProxiesAndRedirects(t *testing.T) {
 	other, connections := serveCounted(t)
 	own, _ := serve(t, func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, other, http.StatusFound) })
 	own = strings.Replace(own, "127.0.0.1", "localhost", 1)

@@ -42,8 +42,8 @@ func (a *Answer) cookie(name string) (value string, ok bool) {
 	return "", false
 }
 
-// cookies returns the cookies that the response and the redirects before it have set, each name once: the last one
-// counts, as for browsers.
+// cookies returns the cookies that the response and the redirects before it have set, each name once: the last value
+// counts, as in browsers.
 func (a *Answer) cookies() []*http.Cookie {
 	var last []*http.Cookie
 	for _, c := range slices.Concat(a.redirects, setCookies(a.Header)) {

@@ -43,7 +43,7 @@ func (a *Answer) parseHeader() {
 // any other response, or a status for which isWanted is true, it consumes nothing and returns false; net/http then
 // reads the response.
 //
-// For load this is the usual case, and it needs neither memory nor a map of headers.
+// In a load test this is the usual case, and it needs neither an allocation nor a map of headers.
 func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) (b brief, ok bool) {
 	buffered, _ := from.Peek(from.Buffered())
 	status, head := briefStatus(buffered)

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The rest of a connection must begin at the same place for both readers.
+// checkBrief compares the fast path, takeBrief, with net/http on one response. Both must leave the same bytes of the
+// connection unread.
 func checkBrief(t *testing.T, answer string) (taken bool) {
 	brief := bufio.NewReader(strings.NewReader(answer))
 	_, _ = brief.Peek(1)
@@ -75,7 +76,7 @@ var briefAnswers = map[string]bool{
 	"SSH-2.0-Other\r\n": false,
 }
 
-func TestABriefReaderTakesOnlyPlainAnswers(t *testing.T) {
+func TestTheFastPathTakesOnlyPlainResponses(t *testing.T) {
 	for answer, plain := range briefAnswers {
 		require.Equal(t, plain, checkBrief(t, answer), "%q", answer)
 	}

@@ -12,9 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// This file has what only code of users needs from a call: to give it up, and to read its response as a stream.
+// This file has the parts of a Call that only users' own Go code needs: cancelling it, and reading its response as a
+// stream.
 
-// watched is a carrier that is aborted when a Call.Context ends.
+// watched is a carrier, the connection or HTTP/2 stream of a request, that is aborted when a Call.Context ends.
 type watched struct {
 	carrier
 	stop func() bool
@@ -42,7 +43,7 @@ func givenUp(err error, written bool) *failure {
 type detached struct {
 	on      *connection
 	body    io.Reader
-	timeout time.Duration // of each read; 0 after status 101, when another protocol follows
+	timeout time.Duration // the timeout of each read; 0 after status 101, when another protocol follows
 	closed  sync.Once
 }
 

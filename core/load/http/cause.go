@@ -20,14 +20,15 @@ import (
 // failure is why a request has no complete response.
 type failure struct {
 	outcome stats.Outcome
-	reason  stats.Reason // when it is NotSent
+	reason  stats.Reason // set if the outcome is NotSent
 	cause   string
 	err     error // an example without secrets; may be nil
 	// resends is how often the request can be sent again, because the target certainly has not processed it.
 	resends int
-	// written: part of the request was written to the network.
+	// written means that part of the request was written to the network.
 	written bool
-	// tooLate: the shared connection ended after it had carried other requests, and before this one was written.
+	// tooLate means that the shared HTTP/2 connection ended after it had carried other requests, and before this
+	// request was written.
 	tooLate bool
 }
 

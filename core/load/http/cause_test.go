@@ -137,7 +137,7 @@ func TestWhyTheTargetIsNotTrusted(t *testing.T) {
 	}
 }
 
-func TestWhyAnAnswerIsNotWhole(t *testing.T) {
+func TestWhyAResponseIsIncomplete(t *testing.T) {
 	secret := "token=secret"
 	for _, c := range []struct {
 		answer  string
@@ -177,7 +177,7 @@ func TestWhyAnAnswerIsNotWhole(t *testing.T) {
 	}
 }
 
-func TestAnHTTP2AnswerThatBreaksOffIsUnknown(t *testing.T) {
+func TestATruncatedHTTP2ResponseIsUnknown(t *testing.T) {
 	for name, end := range map[string]func(c *h2Conn, stream uint32){
 		"stream reset": func(c *h2Conn, stream uint32) { _ = c.WriteRSTStream(stream, http2.ErrCodeInternal) },
 		"connection closed after GOAWAY": func(c *h2Conn, stream uint32) {
@@ -201,7 +201,7 @@ func TestAnHTTP2AnswerThatBreaksOffIsUnknown(t *testing.T) {
 	}
 }
 
-func TestATimeoutBeforeAnythingWasWrittenIsOneOfConnecting(t *testing.T) {
+func TestATimeoutBeforeAnythingWasWrittenIsAConnectTimeout(t *testing.T) {
 	url := serveRaw(t, func(conn net.Conn, _ *bufio.Reader) { _, _ = io.Copy(io.Discard, conn) })
 	s := testClient(t, url)
 	c, f := s.origin.connect(time.Now().Add(time.Minute), new(load.Sample))
@@ -212,7 +212,7 @@ func TestATimeoutBeforeAnythingWasWrittenIsOneOfConnecting(t *testing.T) {
 	require.Equal(t, stats.Failed, f.outcome)
 }
 
-func TestWhatTheStopCaughtBeforeItWasSentIsCancelled(t *testing.T) {
+func TestARequestThatIsStoppedBeforeItIsSentIsCancelled(t *testing.T) {
 	e := engine(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	e.dial = func(ctx context.Context, _, _ string) (net.Conn, error) {

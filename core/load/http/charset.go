@@ -21,7 +21,7 @@ func (a *Answer) contentType() string {
 
 // inUTF8 converts the response's body as a browser does. A body that is not text and names no charset keeps its bytes.
 func (a *Answer) inUTF8(body []byte) ([]byte, error) {
-	const escape = 0x1b // UTF-16 with its zeros, and ISO-2022 with its escapes, are valid UTF-8.
+	const escape = 0x1b // UTF-16 with its zero bytes, and ISO-2022 with its escapes, also pass as valid UTF-8.
 	if utf8.Valid(body) && bytes.IndexByte(body, 0) < 0 && bytes.IndexByte(body, escape) < 0 {
 		return body, nil
 	}

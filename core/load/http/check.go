@@ -31,7 +31,7 @@ type condition struct {
 	statuses []load.StatusRange
 	pattern  *regexp.Regexp
 	limit    time.Duration
-	anyValue bool // no value was written; a placeholder whose value is empty asks for an empty text
+	anyValue bool // the check names no value, unlike one whose placeholder is filled with an empty text
 }
 
 // newChecks prepares the checks of a valid target.
@@ -150,8 +150,8 @@ func (k *condition) hasHeader(got *Answer) bool {
 	})
 }
 
-// search reports whether a body has the text or pattern. A text beyond ASCII may be there in a charset that the
-// header does not name.
+// search reports whether a body has the text or pattern. A non-ASCII text may be there in a charset that the header
+// does not name.
 func (k *condition) search(document *document) (found bool, err error) {
 	text, err := document.text()
 	if k.pattern != nil {

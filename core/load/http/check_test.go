@@ -39,7 +39,7 @@ func serveUser(t *testing.T) string {
 	return url
 }
 
-func TestAnAnswerMustMeetItsChecks(t *testing.T) {
+func TestAResponseMustMeetItsChecks(t *testing.T) {
 	url := serveUser(t)
 	for _, c := range []struct {
 		path  string
@@ -96,8 +96,8 @@ func TestAnAnswerMustMeetItsChecks(t *testing.T) {
 	}
 }
 
-// A response time counts from the plan, so a late request is slow, too.
-func TestASlowAnswerDoesNotMeetItsCheck(t *testing.T) {
+// A response time counts from the request's planned time, so a request that is sent late is slow, too.
+func TestASlowResponseDoesNotMeetItsCheck(t *testing.T) {
 	url, _ := serve(t, func(http.ResponseWriter, *http.Request) {})
 	s := clientFor(t, url, func(target *load.Target) {
 		target.Checks = []load.Check{{Kind: load.CheckTime, Want: "1m"}, {Kind: load.CheckHeader, Name: "X-None"}}

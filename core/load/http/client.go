@@ -17,8 +17,8 @@ import (
 // dialer makes connections: (*net.Dialer).DialContext, or a test's function.
 type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Client sends single requests over connections of its own, and yields the responses. An Engine has one for each run.
-// It may be used from any number of goroutines.
+// Client sends single requests over connections of its own, and returns the responses. An Engine has a Client for each
+// run. It may be used from any number of goroutines.
 type Client struct {
 	ctx    context.Context // ends when requests in flight are given up
 	env    core.Env
@@ -45,8 +45,9 @@ type Call struct {
 	// Keep is how many bytes of the response's body are kept in Answer.Body: at most MaxKept. The rest is read and
 	// discarded. With checks of the body, load.MaxChecked are kept.
 	Keep int
-	// Jar provides the cookies that are sent, and receives those that responses set, also in redirects. nil: only
-	// the cookies of the request's own headers are sent, and in redirects those that the responses before them set.
+	// Jar provides the cookies that are sent, and receives the cookies that responses set, also in redirects. If it is
+	// nil, a request has only the cookies of its own headers, and a redirected request also has the cookies that the
+	// preceding responses have set.
 	Jar http.CookieJar
 	// Counts counts the request, in Step, when it is about to be written: once, however often it is sent again. It may
 	// be nil.
@@ -58,9 +59,9 @@ type Call struct {
 	// read.
 	StatusOnly bool
 	// User is the number, from 1, of a user with connections of its own. With 0, or with load.Target.Connections, the
-	// request uses those that all calls share.
+	// request uses the connections that all calls share.
 	User uint32
-	// Context gives up the request when it ends, except that a connection in progress is made first. It may be nil.
+	// Context cancels the request when it ends, but does not interrupt a dial that is in progress. It may be nil.
 	Context context.Context
 	// Stream ends the call with the header of the response, and leaves the rest to Answer.Stream. The request must ask
 	// for HTTP/1.1, and have no retries, redirects or checks of the body.
@@ -80,16 +81,16 @@ type Answer struct {
 	Stream   io.ReadWriteCloser
 	IsHTTP2  bool
 	Answered bool // a response has arrived and was judged by the checks, so it is the reason of any failure
-	// MayBeEarly is set if a failure of the response may only mean that it was asked for too early. It has come in
-	// time, and with status 404, one under 400, or one that the checks accept.
+	// MayBeEarly is set if a failed response may only mean that the resource is not ready yet, so that polling makes
+	// sense. The response has come in time, and its status is 404, under 400, or accepted by the checks.
 	MayBeEarly bool
-	// Pick selects the element for each load.Provide.Random: from 0 for the first one to below 1. The caller sets it.
+	// Pick selects the element for each load.Provide.Random, as a fraction of the list in [0, 1). The caller sets it.
 	Pick float64
 
 	user     uint32          // from the Call, like the next two fields
 	ctx      context.Context // may be nil
 	isStream bool
-	// redirects are the cookies that the responses before this one have set.
+	// redirects are the cookies that the redirects before this response have set.
 	redirects []*http.Cookie
 	counts    load.RequestRecorder // from the Call, like the next two fields
 	exchanges load.ExchangeRecorder
@@ -113,8 +114,8 @@ func NewClient(ctx context.Context, env core.Env, config Config) (*Client, error
 	return newClient(ctx, env, config, dialSpread(config.Targets, netdial.Lookup, logSkipped(env.Log))), nil
 }
 
-// NewClientFor is NewClient for the requests of an assignment: it keeps a connection for each that may be in flight,
-// and connects only to what both the config and load.Target.Allowed allow.
+// NewClientFor is like NewClient, for the requests of an assignment. It keeps a connection for each request that may be
+// in flight, and connects only to what both the config and load.Target.Allowed allow.
 func NewClientFor(ctx context.Context, env core.Env, config Config, a load.Assignment) (*Client, error) {
 	allowed, err := config.Targets.Narrow(a.Target.Allowed)
 	if err != nil {
@@ -135,7 +136,7 @@ func newClient(ctx context.Context, env core.Env, config Config, dial dialer) *C
 }
 
 // Do sends a request and follows its redirects. It returns when the response was read, or the request has failed. How
-// it ended is in the response's Outcome, Status and Cause: a failure is a result and no error.
+// it ended is in the Answer's Outcome, Status and Cause: a failure is a result, not an error.
 func (c *Client) Do(call Call) Answer {
 	got := answers.Get().(*Answer)
 	c.do(&call, got)
@@ -196,7 +197,7 @@ func (c *Client) exchange(call *Call, got *Answer) (answered bool) {
 			var to *Request
 			to, f = next.redirected(got.Header, got.Status, hop)
 			if f == nil {
-				got.Explain() // before the next response replaces this one
+				got.Explain() // before the next response replaces this response
 				got.before, got.Exchange = got.Exchange, nil
 				next = to
 				continue
@@ -218,9 +219,9 @@ func (c *Client) exchange(call *Call, got *Answer) (answered bool) {
 	}
 }
 
-// deliver sends a request, and resends it if the target certainly has not processed it. A shared connection that ended
-// before the request was written uses up no resend: that can happen many times, and each such connection has carried at
-// least one request.
+// deliver sends a request, and resends it if the target certainly has not processed it. If a shared connection ended
+// before the request was written, that does not count against the limit of resends. It can happen many times, but not
+// without progress: each such connection has carried at least one other request.
 func (c *Client) deliver(r *Request, deadline *time.Time, got *Answer) *failure {
 	shared := c.originOf(r)
 	defer shared.users.Add(-1)
@@ -306,7 +307,8 @@ func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got
 	return nil
 }
 
-// unlessStopped returns f, or the failure of a stopped load or a call that was given up, if that is the reason.
+// unlessStopped returns f, unless the real reason is that the load was stopped or the call was cancelled. Then it
+// returns the failure for that reason.
 func (c *Client) unlessStopped(f *failure, got *Answer) *failure {
 	switch {
 	case c.ctx.Err() != nil:

@@ -39,7 +39,7 @@ func TestTheClientYieldsTheAnswer(t *testing.T) {
 	require.Equal(t, planned, s.client.Do(Call{Request: s.request, Planned: planned}).Planned)
 }
 
-// A jar has the cookies of every answer, also of redirects, and they replace those of the request's headers.
+// A jar gets the cookies of every response, also of redirects, and they replace the cookies of the request's headers.
 func TestACookieJarIsUsedInEveryRequest(t *testing.T) {
 	var got seen
 	url, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -72,7 +72,7 @@ func TestACookieJarIsUsedInEveryRequest(t *testing.T) {
 	}, "\n"), strings.Join(got.lines, "\n"))
 }
 
-// A login often answers with a redirect. If it is not followed, its cookies can still be checked and provided.
+// A login often responds with a redirect. If it is not followed, its cookies can still be checked and provided.
 func TestARedirectThatIsNotFollowedKeepsItsCookies(t *testing.T) {
 	url, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		http.SetCookie(w, &http.Cookie{Name: "sid", Value: "1"})

@@ -69,7 +69,7 @@ func decompressor(encoding string, from io.Reader) (io.Reader, error) {
 func inflater(from io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReader(from)
 	start, _ := buffered.Peek(2) // an error shows when reading
-	// RFC 1950, 2.2: method 8, a window of at most 2^15 bytes, and a multiple of 31.
+	// RFC 1950, 2.2: a zlib header has method 8 and a window of at most 2^15 bytes, and is a multiple of 31.
 	if len(start) == 2 && start[0]&0x8f == 8 && (uint(start[0])<<8|uint(start[1]))%31 == 0 {
 		return zlib.NewReader(buffered)
 	}

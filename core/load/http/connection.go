@@ -27,7 +27,8 @@ const (
 	unlimited = math.MaxInt64
 )
 
-// connection carries one HTTP/1.1 request at a time, or an HTTP/2 connection that requests share.
+// connection is an HTTP/1.1 connection, which carries one request at a time, or an HTTP/2 connection that requests
+// share.
 type connection struct {
 	net.Conn      // the TCP connection, or TLS over it
 	tcp           *counting
@@ -82,8 +83,8 @@ const readerSize = 4 << 10
 // readers pools the read buffers. A connection holds a buffer only while a response is arriving.
 var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, readerSize) }}
 
-// awaitAnswer returns when the first bytes of a response have arrived, or will not. A connection needs its buffer only
-// from then on, which matters when thousands wait for a stalled target.
+// awaitAnswer returns when the first bytes of a response have arrived, or the connection has failed. A connection needs
+// its buffer only from then on, which matters when thousands wait for a stalled target.
 func (c *connection) awaitAnswer() error {
 	if c.Conn == c.tcp { // TLS may have buffered the bytes itself
 		c.readable()
@@ -196,8 +197,8 @@ func (c *connection) unanswered(err error) *failure {
 // release implements carrier.
 func (c *connection) release(whole bool, to *load.Sample) {
 	c.finishWriting()
-	// What follows a response must not be taken for the next one (RFC 9112, 6.3). After a short response it is in the
-	// reader's buffer.
+	// Bytes that follow a response must not be taken for the next response (RFC 9112, 6.3). After a short response,
+	// such bytes are in the reader's buffer.
 	isShort := c.tcp.received.Load()-c.tcp.reported.received < readerSize
 	c.tcp.report(to)
 	if whole && !c.origin.noKeepAlive && c.isReusable() && (isShort || hasNothingToRead(c.tcp.Conn)) {
@@ -220,7 +221,7 @@ func (c *connection) isHTTP2() bool {
 	return c.origin.wanted == load.HTTP2
 }
 
-// write writes a request. A long one is written while its response is read, because a target may respond early and
+// write writes a request. A long request is written while its response is read, because a target may respond early and
 // then stop reading.
 func (c *connection) write(r *Request) error {
 	if !r.isLong() {
@@ -239,7 +240,7 @@ func (c *connection) write(r *Request) error {
 // finishWriting waits until the bytes of a long request are counted. It breaks off a write that is still in progress.
 func (c *connection) finishWriting() {
 	if c.writing != nil {
-		_ = c.SetWriteDeadline(time.Unix(1, 0)) // the next request sets its own
+		_ = c.SetWriteDeadline(time.Unix(1, 0)) // the next request sets its own deadline
 		err := <-c.writing
 		c.writing, c.last = nil, c.last || err != nil
 	}

@@ -33,7 +33,7 @@ func trust(t load.Target) *tls.Config {
 	}
 	roots, err := x509.SystemCertPool()
 	if err != nil {
-		roots = x509.NewCertPool() // on a system without certificates, trust only the target's
+		roots = x509.NewCertPool() // on a system without root certificates, trust only the target's CA
 	}
 	roots.AppendCertsFromPEM(t.CA)
 	config.RootCAs = roots
@@ -66,8 +66,8 @@ func (c *Client) originOf(r *Request) *origin {
 	return o
 }
 
-// removeOrigin removes the origin that has not been used for the longest time, and returns it; nil if requests are in
-// flight to all. Called under the lock.
+// removeOrigin removes the least recently used origin, and returns it. It returns nil if every origin has requests in
+// flight. Called under the lock.
 func (c *Client) removeOrigin() (oldest *origin) {
 	for _, o := range c.origins {
 		if o.users.Load() == 0 && (oldest == nil || o.lastUse < oldest.lastUse) {
@@ -118,7 +118,7 @@ func (c *Client) connect(ctx context.Context, o *origin, to *load.Sample) (*conn
 	return made, nil
 }
 
-// dialTCP makes a connection, and adds how long the lookup of the name and the rest took.
+// dialTCP makes a connection, and adds the durations of the DNS lookup and of connecting to the phases.
 func (c *Client) dialTCP(ctx context.Context, address string, to *stats.Phases) (net.Conn, error) {
 	begun := c.env.Now() // without a name to look up, connecting begins at once
 	tcp, err := c.Dial(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
@@ -169,13 +169,13 @@ func (c *Client) close(dropped []*connection) {
 	}
 }
 
-// maxClosing is how long a last message may take to be written: the target may have stalled.
+// maxClosing is how long the closing message of a connection may take to be written: the target may have stalled.
 const maxClosing = 250 * time.Millisecond
 
 // closesSlowly reports whether closing the connection sends a last message, of TLS or of HTTP/2.
 func (c *connection) closesSlowly() bool { return c.origin.tls != nil || c.http2 != nil }
 
-// hangUp closes a connection that closes slowly.
+// hangUp closes a connection for which closesSlowly is true.
 func (c *connection) hangUp() {
 	if c.http2 != nil {
 		c.http2.goAway(http2.ErrCodeNo)

@@ -22,8 +22,9 @@
 // Requests that are sent again after part of them had been written are counted (stats.Counts.Resent).
 //
 // With HTTP/2, requests share a connection only after the target's settings have arrived, which limit their number.
-// Until it is known whether a target speaks HTTP/2, they wait for the first connection, and fail if it fails. If a
-// request has timed out on a connection that seems dead, others use a new one until something is received on it.
+// Until it is known whether a target speaks HTTP/2, requests wait for the first connection, and fail if it fails. If a
+// request has timed out on a connection that seems dead, other requests use a new connection until something is
+// received on the first.
 //
 // # Connections
 //

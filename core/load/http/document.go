@@ -26,8 +26,7 @@ type document struct {
 	validated, isJSON bool
 }
 
-// text returns the body without its compression, and in UTF-8. Of a long body it returns
-// the first MaxKept bytes.
+// text returns the body without its compression, and in UTF-8. For a long body it returns the first MaxKept bytes.
 func (d *document) text() ([]byte, error) {
 	if !d.decoded {
 		d.decoded, d.err = true, errUndecodable
@@ -48,7 +47,7 @@ func (d *document) wholeText() ([]byte, error) {
 	return text, err
 }
 
-// at returns the value at a JSON pointer (RFC 6901), without a name. An empty body has no values.
+// at returns the value at a JSON pointer (RFC 6901); its Name is not set. An empty body has no values.
 func (d *document) at(pointer string) (value load.Value, found bool, err error) {
 	text, err := d.wholeText()
 	text = bytes.TrimPrefix(text, []byte("\ufeff")) // RFC 8259, 8.1 lets readers ignore a byte order mark.

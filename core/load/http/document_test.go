@@ -62,7 +62,7 @@ func TestAnUndecodableBodyMeetsNoCheckAndProvidesNoValue(t *testing.T) {
 	}
 }
 
-func TestAbsenceCountsOnlyInABodyThatWasRead(t *testing.T) {
+func TestACheckForAbsenceNeedsABodyThatWasRead(t *testing.T) {
 	noErrors := load.Check{Kind: load.CheckNoJSON, Name: "/errors"}
 	noException := load.Check{Kind: load.CheckNoBody, Want: "Exception"}
 	for name, c := range map[string]struct {

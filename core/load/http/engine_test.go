@@ -45,7 +45,7 @@ func (m *machine) Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// book records every call, and runs the hooks that a test waits for.
+// book is a load.Recorder that records every call, and runs the hooks that a test waits for.
 type book struct {
 	mu         sync.Mutex
 	released   int
@@ -227,7 +227,7 @@ func TestRefusedIsFailed(t *testing.T) {
 func TestNoConnectionWithinTheTimeoutIsFailed(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	defer l.Close() // connections stay in the backlog: nothing answers the TLS handshake
+	defer l.Close() // connections stay in the backlog: nothing responds to the TLS handshake
 	a := assignment("https://"+l.Addr().String(), 1000, 5*time.Millisecond)
 	a.Target.Timeout = 20 * time.Millisecond
 	b := &book{}
@@ -295,7 +295,7 @@ func TestContextEndsEverythingAtOnceWithoutDrain(t *testing.T) {
 	require.LessOrEqual(t, int(received.Load()), ended[stats.Interrupted])
 }
 
-func TestDrainLetsAnswersIn(t *testing.T) {
+func TestDrainWaitsForResponses(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	url, _ := serve(t, func(http.ResponseWriter, *http.Request) { <-ctx.Done() })
 	b := &book{}
@@ -310,7 +310,7 @@ func TestDrainLetsAnswersIn(t *testing.T) {
 	require.Equal(t, [5]int{b.released, 0, 0}, b.outcomes())
 }
 
-func TestContextEndsTheWaitForTheLastAnswers(t *testing.T) {
+func TestContextEndsTheWaitForTheLastResponses(t *testing.T) {
 	url, _ := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	ctx, cancel := context.WithCancel(t.Context())
 	b := &book{}

@@ -87,7 +87,7 @@ func contentOf(header http.Header, part []byte, whole bool) stats.Content {
 	return out
 }
 
-// lines returns the lines of a header by name: their order is not known any more.
+// lines returns the lines of a header, sorted by name, because their original order is not known.
 func lines(header http.Header) (all []string) {
 	for name, values := range header {
 		for _, value := range values {

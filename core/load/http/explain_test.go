@@ -33,7 +33,7 @@ func explained(t *testing.T, target load.Target) stats.Tally {
 	return sum
 }
 
-func TestTheFirstFailuresOfACauseHaveTheirAnswers(t *testing.T) {
+func TestTheFirstFailuresOfACauseHaveTheirResponses(t *testing.T) {
 	url, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header()["Date"] = nil
 		w.Header().Set("Set-Cookie", "session=abc; Path=/")
@@ -51,7 +51,7 @@ func TestTheFirstFailuresOfACauseHaveTheirAnswers(t *testing.T) {
 	require.Len(t, sum.Failures, stats.MaxFailuresOfCause)
 	for _, f := range sum.Failures {
 		require.Equal(t, stats.Cause{Outcome: stats.Failed, Status: 401, Count: 1}, f.Cause)
-		if runtime.GOOS != "windows" { // Its clock is too coarse.
+		if runtime.GOOS != "windows" { // The clock of Windows is too coarse.
 			require.Positive(t, f.Took)
 		}
 		require.Equal(t, stats.Exchange{
@@ -97,7 +97,7 @@ func TestWhatACheckFindsWrongIsShown(t *testing.T) {
 	}
 }
 
-func TestAFailureBeforeAnyAnswerSaysWhatIsKnown(t *testing.T) {
+func TestAFailureBeforeAnyResponseSaysWhatIsKnown(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	l.Close()
@@ -110,7 +110,7 @@ func TestAFailureBeforeAnyAnswerSaysWhatIsKnown(t *testing.T) {
 	require.Equal(t, stats.Content{}, f.Answer)
 }
 
-func TestALateAnswerIsKnownBeforeItsBodyIsRead(t *testing.T) {
+func TestALateResponseIsKnownBeforeItsBodyIsRead(t *testing.T) {
 	var tally load.Tally
 	late := Answer{exchanges: &tally, checks: newChecks([]load.Check{{Kind: load.CheckTime, Want: "1ms"}})}
 	require.False(t, late.isWanted(http.StatusOK))
@@ -118,7 +118,7 @@ func TestALateAnswerIsKnownBeforeItsBodyIsRead(t *testing.T) {
 	require.True(t, late.isWanted(http.StatusOK))
 }
 
-// With many failures of one kind, answers are read as cheaply as others.
+// With many failures of one kind, the later failures are read as cheaply as successful responses.
 func TestOnlyTheFirstFailuresAreReadAsAWhole(t *testing.T) {
 	var tally load.Tally
 	failed := load.Sample{Outcome: stats.Failed, Status: 500, Exchange: &load.Exchange{}}
@@ -128,7 +128,7 @@ func TestOnlyTheFirstFailuresAreReadAsAWhole(t *testing.T) {
 	}
 	require.False(t, tally.WantsExchange("", stats.Failed, 500, ""))
 	require.True(t, tally.WantsExchange("", stats.Failed, 501, ""))
-	tally.Done(failed) // it was in flight when the others were recorded
+	tally.Done(failed) // this request was in flight when the other failures were recorded
 	var sum stats.Tally
 	tally.Drain(&sum)
 	require.Len(t, sum.Failures, stats.MaxFailuresOfCause)

@@ -122,7 +122,7 @@ func withoutEscapes(value, encoding string) string {
 	return value
 }
 
-// match returns the first group of a regular expression, or all that it matches if it has none.
+// match returns the first group of a regular expression, or the whole match if the expression has no group.
 func (w *extraction) match(body []byte, at float64) (string, bool) {
 	var groups [][]byte
 	if w.Random {
@@ -139,7 +139,7 @@ func (w *extraction) match(body []byte, at float64) (string, bool) {
 	return string(groups[1]), true
 }
 
-// pick returns the element at a fraction of a list, if it has one.
+// pick returns the element at a fraction of a list. ok is false if the list is empty.
 func pick[T any](list []T, at float64) (element T, ok bool) {
 	if len(list) == 0 {
 		return element, false
@@ -147,7 +147,7 @@ func pick[T any](list []T, at float64) (element T, ok bool) {
 	return list[int(at*float64(len(list)))], true
 }
 
-// pickIn returns the element at a fraction of a JSON array, if the value is one and has elements.
+// pickIn returns the element at a fraction of a JSON array. ok is false if the value is not an array, or is empty.
 func pickIn(array load.Value, at float64) (value load.Value, ok bool) {
 	var elements []json.RawMessage
 	if !array.JSON || json.Unmarshal([]byte(array.Value), &elements) != nil || len(elements) == 0 {
@@ -157,8 +157,8 @@ func pickIn(array load.Value, at float64) (value load.Value, ok bool) {
 	return valueAt(element, "")
 }
 
-// selectIn returns the first result of the JSONPath that is a string, number or boolean, or else the first one. With
-// Random, it picks among the results, or in the only one if that is an array.
+// selectIn returns the first result of the JSONPath that is a string, number or boolean, or else the first result. With
+// Random, it picks one of the results; if the only result is an array, it picks one of its elements.
 func (w *extraction) selectIn(body []byte, at float64) (value load.Value, ok bool) {
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.UseNumber()

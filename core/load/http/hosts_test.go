@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// onlyTo returns a dialer that connects to one address, and refuses others: no test sends anything elsewhere.
+// onlyTo returns a dialer that connects to one address, and refuses other addresses: no test sends anything elsewhere.
 func onlyTo(own string) dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if address != own {
@@ -31,7 +31,7 @@ func onlyTo(own string) dialer {
 	}
 }
 
-// The certificate is that of the host, and so is the name that the server is asked for.
+// The certificate is verified against the host's name, not its address, and TLS asks the server for that name.
 func TestAHostCanHaveAnotherAddress(t *testing.T) {
 	var names []string
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -63,7 +63,7 @@ func TestAHostCanHaveAnotherAddress(t *testing.T) {
 		"the name is allowed, but not what the job takes for it")
 }
 
-// As a single sign-on does it: to another host, which sets a cookie, and back.
+// The redirects resemble a single sign-on: to another host, which sets a cookie, and back.
 func TestRedirectsMayLeadToANamedHostAndBack(t *testing.T) {
 	var home string
 	signOn := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -80,7 +80,7 @@ func TestRedirectsMayLeadToANamedHostAndBack(t *testing.T) {
 		if r.URL.Path != "/back" {
 			http.Redirect(w, r, login+"/login", http.StatusFound)
 		} else if r.Header.Get("Cookie") != "" {
-			w.WriteHeader(http.StatusBadRequest) // of another host
+			w.WriteHeader(http.StatusBadRequest) // the request has a cookie of another host
 		}
 	})
 	for host, want := range map[string]string{"localhost": "status 200", "other.test": causeOtherHost} {

@@ -23,23 +23,24 @@ import (
 
 var errNoStreams = errors.New("the target allows no stream on a new HTTP/2 connection")
 
-// Sizes of HTTP/2, in bytes unless they say otherwise.
+// These are sizes of HTTP/2, in bytes unless they say otherwise.
 const (
 	frameSize      = 16 << 10 // the maximum, in both directions: what every peer accepts (RFC 9113, 4.2)
 	firstWindow    = 65535    // the initial flow-control window (RFC 9113, 6.9.2)
 	headerTable    = 4096
-	defaultStreams = 1000 // on a connection whose target names no limit
-	// ownWindow is what a target may send without waiting. Bodies are discarded as they arrive, so it costs no memory.
+	defaultStreams = 1000 // concurrent streams on a connection whose target names no limit
+	// ownWindow is our flow-control window: what a target may send without waiting. Bodies are discarded as they
+	// arrive, so it costs no memory.
 	ownWindow = math.MaxInt32
 	// lastStream is the id after which a connection takes no more requests, long before there are no ids left.
 	lastStream = 1 << 30
 )
 
-// shared is an HTTP/2 connection. A request queues its stream and waits for the stream to end. One goroutine writes
-// all that is queued at once (http2_write.go); another reads the responses into their streams (http2_read.go).
+// shared is an HTTP/2 connection. A request queues its stream and waits for the stream to end. One goroutine writes all
+// that is queued at once (http2_write.go); another reads the responses into their streams (http2_read.go).
 //
-// Only frames and header compression come from a library. The client of net/http needs a system call and a goroutine
-// for each request, and does not tell whether a request was written.
+// Only frames and header compression come from a library. The client of net/http is not used, because it needs a system
+// call and a goroutine for each request, and does not tell whether a request was written.
 type shared struct {
 	*connection
 	limit    atomic.Int64 // maximum of requests in flight; 0 once closed is set
@@ -51,7 +52,7 @@ type shared struct {
 	empty  time.Time // when active last fell to 0
 	silent silence
 
-	mu      sync.Mutex // guards the rest, and the streams; the origin's lock is not taken under it
+	mu      sync.Mutex // guards the fields below, and the streams; the origin's lock is not taken under it
 	work    sync.Cond  // wakes the writer
 	framer  *http2.Framer
 	streams map[uint32]*stream // streams that were written and have not ended
@@ -60,7 +61,7 @@ type shared struct {
 }
 
 // newShared starts HTTP/2 on a connection, and waits for the target's settings: they limit the concurrent streams, and
-// the target refuses any stream beyond that limit. If the limit is 0, newShared waits for a higher one (RFC 9113,
+// the target refuses any stream beyond that limit. If the limit is 0, newShared waits for a higher limit (RFC 9113,
 // 6.5.2). The reader and the writer end when the connection is closed.
 func newShared(ctx context.Context, c *connection) (*shared, error) {
 	s := &shared{connection: c, streams: map[uint32]*stream{}, empty: time.Now()}
@@ -90,8 +91,8 @@ func newShared(ctx context.Context, c *connection) (*shared, error) {
 	}
 }
 
-// refuseMore lets no more requests join, and ends those that were not written: another connection can carry them.
-// Called under the lock.
+// refuseMore lets no more requests join, and ends the requests that were not written: another connection can carry
+// them. Called under the lock.
 func (s *shared) refuseMore() {
 	s.closed.Store(true)
 	s.limit.Store(0)
@@ -131,14 +132,14 @@ func (s *shared) breakOff(st *stream, err error) {
 	s.end(st, nil)
 }
 
-// reset tells the target that a stream is of no more use. Called under the lock.
+// reset cancels a stream at the target. Called under the lock.
 func (s *shared) reset(st *stream) {
 	_ = s.framer.WriteRSTStream(st.id, http2.ErrCodeCancel)
 	s.work.Signal()
 }
 
-// silence detects a target that no longer reads a connection. After a request on it has timed out, a PING is sent; a
-// living target acknowledges it.
+// silence detects a target that has stopped reading a connection. After a request on the connection has timed out, a
+// PING is sent; a live target acknowledges it.
 type silence struct {
 	since    time.Time // when a request timed out; zero if something was received afterwards
 	received uint64    // bytes that the connection had received at that time
@@ -148,7 +149,7 @@ type silence struct {
 // maxSilence is how long a response to a PING may take.
 const maxSilence = time.Second
 
-// isSilent reports whether the connection is certainly of no more use. Called under the origin's lock.
+// isSilent reports whether the connection is certainly dead. Called under the origin's lock.
 func (s *shared) isSilent() bool {
 	if !s.silent.since.IsZero() && s.tcp.received.Load() != s.silent.received {
 		s.silent = silence{}
@@ -166,14 +167,13 @@ func (s *shared) join() carrier {
 	return &stream{on: s}
 }
 
-// isOver reports whether a connection without a free stream will never have one, because it was closed or the
-// target no longer responds on it.
+// isOver reports whether a connection without a free stream will never get a free stream, because it was closed or the
+// target has stopped responding on it.
 func (s *shared) isOver() bool {
 	return s.active == 0 && (s.closed.Load() || s.isSilent() || time.Since(s.empty) > time.Second)
 }
 
-// stream is the share of one request in an HTTP/2 connection. Until it has ended, the connection's lock guards it and
-// its response.
+// stream is one request on an HTTP/2 connection. Until it has ended, the connection's lock guards it and its response.
 type stream struct {
 	on      *shared
 	request *Request
@@ -234,7 +234,7 @@ type failingReader struct{ err error }
 
 func (r failingReader) Read([]byte) (int, error) { return 0, r.err }
 
-// expire ends a stream whose time is over.
+// expire ends a stream that has timed out.
 func (st *stream) expire() {
 	s := st.on
 	s.mu.Lock()
@@ -261,7 +261,7 @@ func (st *stream) abort() {
 	}
 }
 
-// giveUp ends a stream whose request no longer waits. Called under the lock.
+// giveUp ends a stream whose request has stopped waiting. Called under the lock.
 func (s *shared) giveUp(st *stream, why error) {
 	if st.id == 0 {
 		s.end(st, unconnected(why))

@@ -21,7 +21,7 @@ func parseHead(fields []hpack.HeaderField) (head responseHead, ok bool) {
 		return head, false
 	}
 	status, err := strconv.Atoi(fields[0].Value)
-	if err != nil || status < http.StatusContinue || status == http.StatusSwitchingProtocols { // 8.6
+	if err != nil || status < http.StatusContinue || status == http.StatusSwitchingProtocols { // RFC 9113, 8.6
 		return head, false
 	}
 	head = responseHead{status: status, length: -1}

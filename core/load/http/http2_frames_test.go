@@ -114,7 +114,7 @@ func withBody(length, body string) func(*h2Conn, uint32) {
 	}
 }
 
-func TestHowOddHTTP2AnswersEnd(t *testing.T) {
+func TestOutcomesOfUnusualHTTP2Responses(t *testing.T) {
 	malformed := load.Sample{Outcome: stats.Failed, Cause: causeMalformed}
 	for name, c := range map[string]struct {
 		answer func(c *h2Conn, stream uint32)

@@ -17,7 +17,7 @@ import (
 // errMalformed is about a response or a frame that HTTP/2 does not allow.
 var errMalformed = errors.New(causeMalformed)
 
-// maxUnwritten bounds the replies to a target that sends frames and reads none, in bytes.
+// maxUnwritten bounds the queued replies to a target that sends frames but does not read, in bytes.
 const maxUnwritten = 4 << 20
 
 // incoming is the state of the reader of an HTTP/2 connection.
@@ -26,8 +26,8 @@ type incoming struct {
 	consumed uint32     // bytes of the connection's window, since it was last extended
 
 	decoder    *hpack.Decoder
-	fields     []hpack.HeaderField // of the present header
-	fieldsSize uint32              // in bytes
+	fields     []hpack.HeaderField // the fields of the current header
+	fieldsSize uint32              // the size of fields, in bytes
 	endsStream bool                // no body follows the current header
 }
 
@@ -185,7 +185,8 @@ func (s *shared) takeGoAway(last uint32) {
 	}
 }
 
-// takeReset ends a stream. Only one that was refused has certainly not been processed (RFC 9113, 8.7).
+// takeReset ends a stream that the target has reset. Only a refused stream has certainly not been processed (RFC 9113,
+// 8.7).
 func (s *shared) takeReset(st *stream, code http2.ErrCode) {
 	switch {
 	case st == nil:
@@ -206,7 +207,8 @@ func (s *shared) addField(field hpack.HeaderField) {
 	}
 }
 
-// takeFragment decodes a part of a header, also of a stream that has ended: later headers refer to it.
+// takeFragment decodes a part of a header. It does so even for a stream that has ended, because the compression of
+// later headers refers to it.
 func (s *shared) takeFragment(st *stream, fragment []byte, last bool) error {
 	if _, err := s.decoder.Write(fragment); err != nil {
 		return http2.ConnectionError(http2.ErrCodeCompression)

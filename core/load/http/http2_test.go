@@ -27,16 +27,17 @@ func clientFor(t *testing.T, url string, edit func(*load.Target)) *single {
 	return &single{client: s.client, request: r, origin: s.client.originOf(r)}
 }
 
-// shortTimeout is for requests that get no answer. On a busy machine, a shorter one could end before they are written.
+// shortTimeout is for requests that get no response. On a busy machine, a shorter timeout could end before they are
+// written.
 const shortTimeout = 300 * time.Millisecond
 
-// A connection can end without a sign, for example in a load balancer. Requests must not join it for ever.
+// A connection can be dropped silently, for example by a load balancer. Requests must not keep using it forever.
 func TestASilentHTTP2ConnectionIsReplaced(t *testing.T) {
 	s := serveHTTP2(t, func(c *h2Conn, stream uint32) bool {
 		if c.number > 1 || stream == 1 {
 			return true
 		}
-		<-t.Context().Done() // reads nothing more, and answers no PING
+		<-t.Context().Done() // reads nothing more, and acknowledges no PING
 		return false
 	})
 	one := clientFor(t, s.url, func(target *load.Target) { target.Insecure = true })
@@ -59,15 +60,15 @@ func TestASlowHTTP2ConnectionIsKept(t *testing.T) {
 	require.Equal(t, load.CauseTimeout, one.exchange().Cause)
 	slow := one.origin.shared[0]
 	for slow.silent.before && slow.tcp.received.Load() == slow.silent.received {
-		runtime.Gosched() // until the PING is answered
+		runtime.Gosched() // until the PING is acknowledged
 	}
 	one.request.target.Timeout = time.Minute
 	require.Equal(t, load.Sample{Status: 200}, one.exchange())
 	require.EqualValues(t, 1, s.connections.Load())
 }
 
-// Until a target's settings arrive, HTTP/2 has no limit of requests on a connection, and a target refuses those that
-// exceed its own.
+// Until a target's settings arrive, HTTP/2 has no limit of requests on a connection, but a target refuses the requests
+// that exceed its own limit.
 func TestNoMoreRequestsShareAConnectionThanTheTargetAllows(t *testing.T) {
 	const allowed = 3
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))

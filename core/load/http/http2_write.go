@@ -33,7 +33,7 @@ type outgoing struct {
 
 	encoder *hpack.Encoder
 	block   bytes.Buffer        // the encoder's output
-	header  []hpack.HeaderField // of the present request
+	header  []hpack.HeaderField // the header of the current request
 }
 
 // writeSize is how many bytes of requests are collected for one write.
@@ -64,7 +64,7 @@ func (s *shared) writeFrames() {
 		s.mu.Unlock()
 		_, err := s.Write(frames.Bytes())
 		s.mu.Lock()
-		if err != nil { // the reader has the same error, after the responses that have arrived
+		if err != nil { // the reader will get the same error, after the responses that have arrived
 			s.stopped = true
 			s.refuseMore()
 		}
@@ -110,7 +110,7 @@ func (s *shared) collect() {
 	})
 }
 
-// setUnsent notes what is left of the present part of the body, and continues with the next part if nothing is.
+// setUnsent records what is left of the current part of the body. If nothing is left, it continues with the next part.
 func (st *stream) setUnsent(rest []byte) {
 	st.unsent = rest
 	if len(rest) == 0 && len(st.uploads) > 0 {
@@ -150,7 +150,8 @@ func (s *shared) open(st *stream) {
 	}
 }
 
-// appendFields appends the HTTP/2 header fields: those that the protocol requires, then the target's in their order.
+// appendFields appends the HTTP/2 header fields: the fields that the protocol requires, then the target's headers in
+// their order.
 func (r *Request) appendFields(fields []hpack.HeaderField) []hpack.HeaderField {
 	add := func(name, value string) { fields = append(fields, hpack.HeaderField{Name: name, Value: value}) }
 	add(":method", r.target.Method)

@@ -54,7 +54,7 @@ func setCookies(header http.Header) (set []*http.Cookie) {
 	return set
 }
 
-// withCookies adds cookies to those in headers, and replaces cookies of the same name.
+// withCookies adds cookies to the cookies in headers, and replaces cookies of the same name.
 func withCookies(headers []load.Header, set []*http.Cookie) []load.Header {
 	if len(set) == 0 {
 		return headers
@@ -79,7 +79,7 @@ func withCookies(headers []load.Header, set []*http.Cookie) []load.Header {
 	return append(headers, load.Header{Name: "Cookie", Value: strings.Join(pairs, "; ")})
 }
 
-// cookiePairs returns cookies as they were set (RFC 6265, 5.4), without those that are being deleted.
+// cookiePairs returns cookies as they were set (RFC 6265, 5.4), except the cookies that the response deletes.
 func cookiePairs(set []*http.Cookie) (pairs []string) {
 	for _, c := range set {
 		switch {
@@ -93,12 +93,13 @@ func cookiePairs(set []*http.Cookie) (pairs []string) {
 	return pairs
 }
 
-// deleted returns those of the cookies that are being deleted.
+// deleted returns the cookies that the response deletes.
 func deleted(set []*http.Cookie) []*http.Cookie {
 	return slices.DeleteFunc(set, func(c *http.Cookie) bool { return !isDeleted(c) })
 }
 
-// isDeleted reports whether a cookie is deleted by being set. Max-Age has precedence over Expires (RFC 6265, 5.3).
+// isDeleted reports whether a Set-Cookie header deletes its cookie. Max-Age has precedence over Expires (RFC 6265,
+// 5.3).
 func isDeleted(c *http.Cookie) bool {
 	return c.MaxAge < 0 || c.MaxAge == 0 && !c.Expires.IsZero() && !c.Expires.After(time.Now())
 }

@@ -72,7 +72,7 @@ func (s *single) exchange() load.Sample {
 	return sample
 }
 
-// The target closes a connection after an answer without announcing it. A request in transit at that time was
+// The target closes a connection after a response without announcing it. A request in transit at that time was
 // certainly not processed: it is sent again, once, and counted.
 func TestARequestThatCrossesTheEndOfItsConnectionIsSentAgain(t *testing.T) {
 	if !canInspect {
@@ -144,9 +144,10 @@ func TestAnIdleConnectionThatWasClosedIsNotUsed(t *testing.T) {
 	require.EqualValues(t, 3, received.Load())
 }
 
-// A request that is sent when the target is about to close the connection may be lost without a sign. So a
-// connection is not used when it has been idle for about as long as one that the target closed.
-func TestConnectionsAreLeftAloneWhenTheirTimeIsNearlyOver(t *testing.T) {
+// A request that is sent when the target is about to close the connection may be lost silently. So the client learns
+// the target's idle timeout from connections that it closed, and does not use a connection that has been idle for about
+// that long.
+func TestConnectionsNearTheirIdleTimeoutAreNotUsed(t *testing.T) {
 	url := serveRaw(t, func(conn net.Conn, requests *bufio.Reader) {
 		for readRequest(requests) != nil {
 			_, _ = io.WriteString(conn, okAnswer)
@@ -231,10 +232,10 @@ func TestAStreamThatTheTargetResetIsNotSentAgain(t *testing.T) {
 	}
 }
 
-// Requests that had joined a connection when it ended go to the next one, however often that happens to them.
+// Requests that had joined a connection when it ended go to the next connection, however often that happens to them.
 func TestRequestsThatWereTooLateForAConnectionAreSentOnAnother(t *testing.T) {
 	s := serveHTTP2(t, func(c *h2Conn, _ uint32) bool {
-		_ = c.WriteGoAway(math.MaxInt32, http2.ErrCodeNo, nil) // it processes all that were written
+		_ = c.WriteGoAway(math.MaxInt32, http2.ErrCodeNo, nil) // the target processes all requests that were written
 		return true
 	})
 	one := clientFor(t, s.url, func(target *load.Target) { target.Insecure, target.Timeout = true, time.Minute })
@@ -307,7 +308,7 @@ func TestARequestIsSentAgainAsOftenAsNetHTTPDoes(t *testing.T) {
 	}
 }
 
-// GOAWAY names the last request that the target may process. Later ones are sent on another connection.
+// GOAWAY names the last request that the target may process. Later requests are sent on another connection.
 func TestWhatGoAwayLeavesOutIsSentOnAnotherConnection(t *testing.T) {
 	var processed, ended atomic.Int64 // the number of the first connection with a fourth request
 	s := serveHTTP2(t, func(c *h2Conn, stream uint32) bool {
@@ -349,7 +350,7 @@ func TestWhatGoAwayMayHaveProcessedIsUnknown(t *testing.T) {
 // A request that was never written certainly did not reach the target, however often it was tried.
 func TestAnHTTP2RequestThatWasNotWrittenIsFailed(t *testing.T) {
 	s := serveHTTP2(t, func(c *h2Conn, _ uint32) bool {
-		_ = c.WriteSettings(http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: 1}) // refuses all further ones
+		_ = c.WriteSettings(http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: 1}) // refuses all further streams
 		return true
 	})
 	one := clientFor(t, s.url, func(target *load.Target) { target.Insecure = true })
@@ -372,7 +373,7 @@ func TestHTTP2ConnectionsAreShared(t *testing.T) {
 	require.EqualValues(t, 1, s.connections.Load())
 }
 
-// All requests that wait for the first connection learn why there is none, and do not try it one after another.
+// All requests that wait for the first connection fail with its error, and do not dial one after another.
 func TestRequestsThatWaitForAConnectionFailWithIt(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
@@ -391,7 +392,7 @@ func TestRequestsThatWaitForAConnectionFailWithIt(t *testing.T) {
 	for range requests {
 		all.Go(func() { require.Equal(t, causeAuthority, one.exchange().Cause) })
 	}
-	for one.origin.users.Load() < 1+requests { // the test itself is the first
+	for one.origin.users.Load() < 1+requests { // the test itself is the first user of the origin
 		runtime.Gosched()
 	}
 	close(waiting)

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// carrier is a connection, or a share in one, for one request.
+// carrier carries one request: it is an HTTP/1.1 connection, or a stream of an HTTP/2 connection.
 type carrier interface {
 	// send sends a request, and sets the status and header of its response, and got.begun. It returns the unread body,
 	// or nil if it has read the response to its end, and has kept what got.keep asks for. With got.noHeader, the
@@ -28,8 +28,8 @@ type carrier interface {
 
 // origin manages the connections of one run to one scheme, host and port.
 //
-// With HTTP/1.1 each request in flight has its own connection. The most recently used one is taken first, so that
-// surplus connections stay idle. With HTTP/2 requests share a connection, up to the number that the target allows.
+// With HTTP/1.1 each request in flight has its own connection. The most recently used connection is taken first, so
+// that surplus connections stay idle. With HTTP/2 requests share a connection, up to the number that the target allows.
 type origin struct {
 	originKey
 	client   *Client
@@ -38,7 +38,7 @@ type origin struct {
 	lastUse  uint64       // a number from Client.uses; the client's lock guards it
 	mu       sync.Mutex   // released with unlock
 	idle     []*connection
-	shared   []*shared        // HTTP/2
+	shared   []*shared        // the HTTP/2 connections
 	version  load.HTTPVersion // what the target speaks; HTTPAuto until it is known
 	making   *making          // the connection in progress that other requests wait for; nil if there is none
 	open     uint32           // connections that are open or being made, at most originKey.connections
@@ -46,7 +46,7 @@ type origin struct {
 	timerSet bool             // a timer will wake the next waiting request: see wait
 	dropped  []*connection    // closed by unlock
 	// closesAfter is the shortest idle time after which the target closed a connection, in nanoseconds; 0 if it closed
-	// none. The origins of all users share it, so that not each of them has to lose a request to learn it.
+	// none. The origins of all users share it, so that only one user has to lose a request to learn it.
 	closesAfter *atomic.Int64
 	ofUsers     map[uint32]*origin // by Call.User; each has the connections of one user
 	swept       time.Time          // when the oldest idle connections were last checked
@@ -55,7 +55,7 @@ type origin struct {
 // making is a connection in progress that several requests wait for, because they can probably share it.
 type making struct {
 	done    chan struct{} // closed when the connection is ready or has failed
-	failure *failure      // why it failed; nil if only the request that makes it is affected
+	failure *failure      // why it failed; nil if the failure affects only the request that dials
 }
 
 // originKey identifies an origin. Requests with different settings do not share connections.
@@ -119,8 +119,8 @@ func (o *origin) closed() {
 	o.waiting.next()
 }
 
-// acquire returns a connection for one request. fresh requires, with HTTP/1.1, one that has never carried any. The
-// time for which the request had to wait because of the maximum of connections extends the deadline.
+// acquire returns a connection for one request. With HTTP/1.1, fresh requires a connection that has never carried a
+// request. If the request has to wait because the maximum of connections is reached, that time extends the deadline.
 func (o *origin) acquire(deadline *time.Time, fresh bool, to *load.Sample) (carrier, *failure) {
 	latest := *deadline // does not move while the request waits for its turn
 	for turn := (<-chan struct{})(nil); ; {
@@ -167,7 +167,7 @@ func (o *origin) await(signal <-chan struct{}, deadline time.Time, late *failure
 	}
 }
 
-// way is how a request gets a connection. If all fields are nil, the caller has to make one.
+// way is how a request gets a connection. If all fields are nil, the caller has to make a connection.
 type way struct {
 	carrier carrier         // an existing connection or stream
 	making  *making         // a connection in progress: try again when it is done
@@ -196,7 +196,7 @@ func (o *origin) take(fresh, hadTurn bool) way {
 	}
 	if o.connections > 0 && o.open >= o.connections {
 		if len(o.idle) > 0 {
-			o.dropOldest() // make room: this request cannot use the idle connections
+			o.dropOldest() // make room for a new connection: this request cannot use the idle connections
 		}
 		return way{turn: o.wait(hadTurn)}
 	}
@@ -207,12 +207,13 @@ func (o *origin) take(fresh, hadTurn bool) way {
 	return way{}
 }
 
-// recheckInterval is how long requests wait for an HTTP/2 stream before the first of them looks for one again.
+// recheckInterval is how long requests wait for an HTTP/2 stream before the first of them looks for a free stream
+// again.
 const recheckInterval = 10 * time.Millisecond
 
-// wait adds a request to those that wait for a connection. An HTTP/2 connection may acknowledge a PING, or allow more
-// streams, after the last request on it has ended. Then no request is left that would give the next one its turn, so a
-// timer does. Called under the lock.
+// wait adds a request to the queue of requests that wait for a connection. An HTTP/2 connection may acknowledge a PING,
+// or allow more streams, after the last request on it has ended. Then no ending request would wake the next waiting
+// request, so a timer does. Called under the lock.
 func (o *origin) wait(hadTurn bool) <-chan struct{} {
 	if o.version == load.HTTP2 && !o.timerSet {
 		o.timerSet = true
@@ -226,7 +227,8 @@ func (o *origin) wait(hadTurn bool) <-chan struct{} {
 	return o.waiting.join(hadTurn)
 }
 
-// giveUp removes a request from those that wait. If its turn has already come, it passes to the next one.
+// giveUp removes a request from the queue of waiting requests. If its turn has already come, the turn passes to the
+// next request.
 func (o *origin) giveUp(turn <-chan struct{}) {
 	o.mu.Lock()
 	defer o.unlock()
@@ -240,10 +242,10 @@ const trustedIdle = 5 * time.Millisecond
 
 // takeIdle takes the most recently used connection, if it will certainly stay open until a request has arrived.
 //
-// A server closes connections that are idle for some time. A request that arrives at that moment is lost, and may
-// seem to have been processed. So once the target has closed a connection after some idle time, connections that
-// are idle for about as long are not used. They also show whether the target always does so: if one is still open
-// after twice that time, the target had another reason, such as a restart. Called under the lock.
+// A server closes connections that are idle for some time. A request that arrives at that moment is lost, and may seem
+// to have been processed. So once the target has closed a connection after some idle time, connections that are idle
+// for about as long are not used. They also show whether that time is the target's idle timeout: if such a connection
+// is still open after twice that time, the target had another reason, such as a restart. Called under the lock.
 func (o *origin) takeIdle() *connection {
 	now := time.Now()
 	for len(o.idle) > 0 {
@@ -300,11 +302,12 @@ func (o *origin) closedAfter(idle time.Duration) {
 	}
 }
 
-// connect makes a connection. With HTTP/2 it may return a share in another one that was made in the meantime.
+// connect makes a connection. With HTTP/2 it may instead return a stream of another connection that was made in the
+// meantime.
 func (o *origin) connect(deadline time.Time, to *load.Sample) (carrier, *failure) {
 	ctx, cancel := context.WithDeadline(o.client.ctx, deadline)
 	defer cancel()
-	// In a goroutine of its own, because connecting needs a larger stack than the rest of a request.
+	// Dial in a separate goroutine, because connecting needs a larger stack than the rest of a request.
 	var made *connection
 	var err error
 	connected := make(chan struct{})
@@ -362,8 +365,8 @@ func (o *origin) connect(deadline time.Time, to *load.Sample) (carrier, *failure
 	return nil, unconnected(errNoStreams)
 }
 
-// made ends the wait of the requests for the connection in progress. If it failed, they fail for the same reason,
-// unless it was only too slow for the request that made it. Called under the lock.
+// made wakes the requests that wait for the connection in progress. If the connection failed, they fail for the same
+// reason, unless it was only too slow for the request that made it. Called under the lock.
 func (o *origin) made(f *failure) {
 	if o.making == nil {
 		return
@@ -395,8 +398,8 @@ func (o *origin) share() carrier {
 // maxSwept is how many connections that the target has closed are dropped at once.
 const maxSwept = 16
 
-// put keeps a connection for the next request. At most once a second it also drops those that the target has
-// closed.
+// put keeps a connection for the next request. At most once a second it also drops the idle connections that the target
+// has closed.
 func (o *origin) put(c *connection) {
 	o.mu.Lock()
 	defer o.unlock()
@@ -421,8 +424,8 @@ func (o *origin) put(c *connection) {
 // turns are the requests that wait for a connection, in order of arrival. The lock of their origin guards them.
 type turns []chan struct{}
 
-// join adds a request. One that had its turn, but found no connection, becomes the first again. Its turn has come
-// when the returned channel is closed.
+// join adds a request to the queue. A request that had its turn, but found no connection, goes to the front again. Its
+// turn has come when the returned channel is closed.
 func (t *turns) join(hadTurn bool) <-chan struct{} {
 	turn := make(chan struct{})
 	if hadTurn {

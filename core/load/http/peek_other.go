@@ -2,5 +2,5 @@
 
 package http
 
-// wouldBlock is true: this system cannot tell without a read.
+// wouldBlock always returns true: on this system, only a read can tell whether a socket has data.
 func wouldBlock(uintptr) bool { return true }

@@ -42,8 +42,8 @@ const jsonSpace = " \t\r\n"
 
 var unescape = strings.NewReplacer("~1", "/", "~0", "~")
 
-// element returns an element of an object or array, or nil. An index has no leading zeros. Of two members with one
-// name the last counts, as in package json.
+// element returns an element of an object or array, or nil. An index has no leading zeros. If two members have the same
+// name, the last counts, as in package json.
 func element(text []byte, token string) (found []byte) {
 	isObject := text[0] == '{'
 	if !isObject && text[0] != '[' {
@@ -65,7 +65,7 @@ func element(text []byte, token string) (found []byte) {
 	return found
 }
 
-// cutValue returns the value with which a text within an object or array begins, and what follows its separator.
+// cutValue splits a text within a JSON object or array into its first value, and the rest after that value's separator.
 func cutValue(text []byte) (value, rest []byte) {
 	end, depth := 0, 0
 	for ; depth > 0 || strings.IndexByte(",:]}"+jsonSpace, text[end]) < 0; end++ {

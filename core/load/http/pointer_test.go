@@ -60,7 +60,7 @@ func drawJSON(t *rapid.T, depth int) string {
 	return space() + "[" + space() + strings.Join(parts, ",") + "]" + space()
 }
 
-func TestAPointerFindsWhatItDoesInADecodedDocument(t *testing.T) {
+func TestAPointerFindsTheSameValueAsInADecodedDocument(t *testing.T) {
 	tokens := []string{"", "/a", "/0", "/1", "/01", "/", "/a~1~0", `/\`, "/\ufffd"}
 	rapid.Check(t, func(t *rapid.T) {
 		text := drawJSON(t, 3)

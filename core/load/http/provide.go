@@ -14,7 +14,8 @@ import (
 // maxSearched is the maximum size of a body, in bytes, that is searched with a JSON pointer.
 const maxSearched = 64 << 10
 
-// provider extracts values from responses, each once in an attempt, and reports them. A nil provider extracts none.
+// provider extracts values from responses and reports them, each value once in a run of the engine. A nil provider
+// extracts nothing.
 type provider struct {
 	pass    func(load.Value)
 	missing atomic.Pointer[[]load.Provide] // the values that were not found yet; nil: none
@@ -34,7 +35,7 @@ func newProvider(a load.Assignment) *provider {
 func (p *provider) isSearching() bool { return p != nil && p.missing.Load() != nil }
 
 // take searches an OK response for the values that are still missing. Responses are searched in parallel, because
-// decoding one can take long.
+// decoding a response can take long.
 func (p *provider) take(got *Answer) {
 	missing := p.missing.Load()
 	if missing == nil {
@@ -47,7 +48,7 @@ func (p *provider) take(got *Answer) {
 	}
 }
 
-// first returns those values that no other response provided before, and removes them from the missing ones.
+// first returns the values that no other response provided before, and removes them from p.missing.
 func (p *provider) first(found []load.Value) (first []load.Value) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -80,7 +81,7 @@ func search(got Answer, wanted []load.Provide) []load.Value {
 	return extractor.From(got)
 }
 
-// valueOf returns a text as it is, and everything else in JSON. Numbers are as written.
+// valueOf returns a string unchanged, and any other value as JSON. Numbers keep the form in which they were written.
 func valueOf(node any) load.Value {
 	if text, isText := node.(string); isText {
 		return load.Value{Value: text}

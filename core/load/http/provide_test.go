@@ -62,7 +62,7 @@ func TestWhatAJSONPointerFindsIsProvided(t *testing.T) {
 	}
 }
 
-func TestTheFirstAnswerThatHasAValueProvidesIt(t *testing.T) {
+func TestTheFirstResponseThatHasAValueProvidesIt(t *testing.T) {
 	var count atomic.Int64
 	url, _ := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		switch n := count.Add(1); {
@@ -106,7 +106,7 @@ func TestWhatIsTooLongIsNotProvided(t *testing.T) {
 	}
 }
 
-func TestValuesAreFoundInCompressedAnswers(t *testing.T) {
+func TestValuesAreFoundInCompressedResponses(t *testing.T) {
 	const body = `{"token": "t1"}`
 	compress := map[string]func(io.Writer) io.WriteCloser{
 		"gzip":    func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) },
@@ -152,7 +152,7 @@ func TestValuesAreFoundInCompressedAnswers(t *testing.T) {
 	}
 }
 
-func TestAllCookiesOfAnAnswerAreProvidedAsARequestSendsThem(t *testing.T) {
+func TestAllCookiesOfAResponseAreProvidedAsARequestSendsThem(t *testing.T) {
 	url, _ := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Add("Set-Cookie", "sid=a/b==; Path=/; HttpOnly")
 		w.Header().Add("Set-Cookie", `csrf="2"; Path=/`)
@@ -164,7 +164,7 @@ func TestAllCookiesOfAnAnswerAreProvidedAsARequestSendsThem(t *testing.T) {
 		provided(t, url, load.Provide{Name: "c", Header: "set-cookie"}))
 }
 
-// A login usually answers with a redirect that sets the cookie.
+// A login usually responds with a redirect that sets the cookie.
 func TestCookiesOfRedirectsAreProvided(t *testing.T) {
 	url, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/login" {
@@ -193,8 +193,8 @@ func TestCookiesOfRedirectsAreProvided(t *testing.T) {
 	}
 }
 
-// Decoding an answer can take long, so others are not held up by it.
-func TestAnswersAreSearchedWithoutTheLock(t *testing.T) {
+// Decoding a response can take long, and must not block the search of other responses.
+func TestResponsesAreSearchedWithoutTheLock(t *testing.T) {
 	a := assignment("http://127.0.0.1/", 1, time.Second)
 	a.Target.Provide = []load.Provide{{Name: "token", Pointer: "/token"}}
 	a.Provided = func(v load.Value) { require.Fail(t, "provided", "%+v", v) }

@@ -23,7 +23,7 @@ import (
 // Requests with TLS go through a CONNECT tunnel.
 type proxy struct {
 	address       string // host and port
-	authorization string // value of a header; "": none
+	authorization string // the value of the Proxy-Authorization header; "": none
 }
 
 const proxyAuthorization = "Proxy-Authorization"
@@ -63,7 +63,7 @@ func (r *Request) isForProxy(h load.Header) bool {
 	return r.origin.proxy.address != "" && strings.EqualFold(h.Name, proxyAuthorization)
 }
 
-// proxyError is the response of a proxy that opens no tunnel.
+// proxyError is the response of a proxy that refuses to open a tunnel.
 type proxyError struct{ status int }
 
 func (e *proxyError) Error() string {
@@ -76,7 +76,7 @@ func (e *proxyError) Error() string {
 // maxProxyResponse bounds the response of a proxy to a request for a tunnel, in bytes.
 const maxProxyResponse = 64 << 10
 
-// openTunnel asks the proxy for a connection to the origin, over one to the proxy.
+// openTunnel asks the proxy for a tunnel to the origin, over the connection tcp to the proxy.
 func (k originKey) openTunnel(ctx context.Context, tcp net.Conn) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		_ = tcp.SetDeadline(deadline) // an error will show when writing
@@ -93,7 +93,7 @@ func (k originKey) openTunnel(ctx context.Context, tcp net.Conn) error {
 	if _, err := tcp.Write(request.Bytes()); err != nil {
 		return err
 	}
-	// Byte by byte: what follows the header belongs to the target.
+	// Read byte by byte, because what follows the proxy's header comes from the target.
 	reader := textproto.NewReader(bufio.NewReaderSize(io.LimitReader(oneByte{tcp}, maxProxyResponse), 16))
 	for {
 		status, err := readStatus(reader)

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// forwarding is a proxy that knows one user. It records the requests that it gets.
+// forwarding starts a proxy that knows one user. It records the requests that it gets.
 func forwarding(t *testing.T, seen *[]string) *httptest.Server {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		*seen = append(*seen, r.Method+" "+r.RequestURI)
@@ -96,7 +96,7 @@ func TestRequestsGoThroughAProxy(t *testing.T) {
 	}
 }
 
-// A proxy is no way around the list of an operator: nothing is sent, not even to the proxy.
+// A proxy does not bypass the operator's list of allowed targets: nothing is sent, not even to the proxy.
 func TestAProxyLeadsToAllowedTargetsOnly(t *testing.T) {
 	var seen []string
 	p := forwarding(t, &seen)
@@ -111,7 +111,8 @@ func TestAProxyLeadsToAllowedTargetsOnly(t *testing.T) {
 	require.Equal(t, causeNotAllowed, s.exchange().Cause)
 }
 
-// The proxy and the target are one connection here, on which the response to CONNECT is followed by the target's.
+// One fake server acts as both proxy and target: its response to CONNECT is followed by the target's response on the
+// same connection.
 func TestAnySuccessOpensATunnel(t *testing.T) {
 	for head, opens := range map[string]bool{
 		"HTTP/1.1 204 No Content": true,

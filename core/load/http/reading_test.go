@@ -17,16 +17,17 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// playedAnswer is what a target answers to each request.
+// playedAnswer is the canned response that a fake target sends to each request.
 type playedAnswer struct {
 	text   string
-	method string      // of the request; empty: GET
+	method string      // the request's method; empty: GET
 	ends   bool        // the target then closes the connection
-	want   load.Sample // its outcome
+	want   load.Sample // the expected outcome
 	reused bool        // the connection is used again
 }
 
-// played are answers in HTTP/1.1 (RFC 9112) and similar texts. At most 99 bytes of a body are read to its end.
+// played returns HTTP/1.1 responses (RFC 9112), valid and malformed. The client reads a body to its end only if it has
+// at most 99 bytes.
 func played() []playedAnswer {
 	const line = "HTTP/1.1 200 OK\r\n"
 	long := func(n int) string { return strings.Repeat("a", n) }
@@ -75,7 +76,7 @@ func played() []playedAnswer {
 	}
 }
 
-// dial connects to a target that writes the answer in parts of a size. It works in virtual time.
+// dial connects to a fake target that writes the response in parts of the given size. It works in virtual time.
 func (p playedAnswer) dial(size int) dialer {
 	return func(context.Context, string, string) (net.Conn, error) {
 		near, far := net.Pipe()
@@ -119,9 +120,9 @@ func (p playedAnswer) measure(t *testing.T, size int, statusOnly bool) (samples 
 	return samples
 }
 
-// Plain answers are read in another way if only the status is needed. Neither this nor the parts in which an answer
-// arrives make a difference to what is measured.
-func TestAnswersMeanTheSameHoweverTheyAreRead(t *testing.T) {
+// Plain responses take a fast path if only the status is needed. Neither the fast path nor the parts in which a
+// response arrives change what is measured.
+func TestResponsesMeanTheSameHoweverTheyAreRead(t *testing.T) {
 	for _, p := range played() {
 		shown := p.text[:min(len(p.text), 200)]
 		for _, size := range []int{len(p.text)/50 + 1, len(p.text)/2 + 1, len(p.text) + 1} {
@@ -137,8 +138,8 @@ func TestAnswersMeanTheSameHoweverTheyAreRead(t *testing.T) {
 	}
 }
 
-// A body that is longer than its Content-Length does not become the answer to the next request.
-func TestWhatFollowsALongAnswerIsNotTheNextOne(t *testing.T) {
+// A body that is longer than its Content-Length does not become the response to the next request.
+func TestBytesBeyondTheContentLengthAreNotTheNextResponse(t *testing.T) {
 	url := serveRaw(t, func(conn net.Conn, requests *bufio.Reader) {
 		for readRequest(requests) != nil {
 			_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\nContent-Length: 9000\r\n\r\n"+strings.Repeat("a", 9001))

@@ -62,7 +62,7 @@ func TestRedirectsAreFollowedAsFarAsTheTargetSays(t *testing.T) {
 	}
 }
 
-// The first request was answered, so the arrival was sent; how it would have ended is not known.
+// The first request got a response, so the arrival was sent; how it would have ended is not known.
 func TestAStopBetweenRedirectsIsAnInterruption(t *testing.T) {
 	url, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Connection", "close")
@@ -86,7 +86,7 @@ func TestAStopBetweenRedirectsIsAnInterruption(t *testing.T) {
 }
 
 // The load generator runs out of sockets after the first request of an arrival: that is no failure of the target.
-func TestAShortageBetweenRedirectsIsNotSent(t *testing.T) {
+func TestRunningOutOfSocketsBetweenRedirectsCountsAsNotSent(t *testing.T) {
 	url, received := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Connection", "close")
 		http.Redirect(w, r, "/next", http.StatusFound)
@@ -160,7 +160,7 @@ func TestARedirectedRequestIsWhatABrowserSends(t *testing.T) {
 	}
 }
 
-// A login can set cookies for other paths than that of the page to which it redirects (RFC 6265, 5.1.4).
+// A login can set cookies for other paths than the path of the page to which it redirects (RFC 6265, 5.1.4).
 func TestCookiesAreSentToTheirPathsInRedirects(t *testing.T) {
 	for _, withJar := range []bool{false, true} {
 		var got seen

@@ -22,7 +22,7 @@ type Request struct {
 	url     *url.URL
 	origin  originKey
 	address string // host and port, to connect to
-	host    string // the Host header: the target's, or that of the URL
+	host    string // the Host header: from the target's headers, or else from the URL
 	text    []byte // the request for HTTP/1.1, without its uploads
 	checks  *checks
 }
@@ -44,7 +44,7 @@ func NewRequest(t load.Target) (*Request, error) {
 	return requestTo(u, t, checks)
 }
 
-// Refill returns the request to a target that differs from that of r only by the values of its placeholders. It is
+// Refill returns the request to a target that differs from r's target only by the values of its placeholders. It is
 // cheaper than NewRequest. The error is a *load.FieldError, also for values that make the target invalid.
 func (r *Request) Refill(t *load.Target) (*Request, error) {
 	if err := t.ValidateContent(); err != nil {
@@ -106,7 +106,7 @@ func requestTo(u *url.URL, t load.Target, checks *checks) (*Request, error) {
 	return r, nil
 }
 
-// portOf returns the port of a URL, or that of its scheme.
+// portOf returns the port of a URL, or else the default port of its scheme.
 func portOf(u *url.URL) string {
 	return cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
 }
@@ -188,8 +188,8 @@ func hostHeader(u *url.URL, ascii string) string {
 	return host
 }
 
-// write returns the request in HTTP/1.1: the target's headers as written and in their order, and only the
-// additional ones that servers require.
+// write returns the request in HTTP/1.1: the target's headers as written and in their order, plus only the headers that
+// servers require.
 func (r *Request) write() []byte {
 	size, name := 128+len(r.target.URL)+len(r.target.Body), "Host"
 	for _, h := range r.target.Headers {
@@ -227,8 +227,8 @@ func (r *Request) write() []byte {
 	return append(text, r.target.Body...)
 }
 
-// hasLength reports whether the request has a Content-Length: servers expect one for methods that usually have a
-// body.
+// hasLength reports whether the request has a Content-Length. Servers expect that header for methods that usually have
+// a body.
 func (r *Request) hasLength() bool {
 	switch r.target.Method {
 	case http.MethodPost, http.MethodPut, http.MethodPatch:

@@ -9,7 +9,7 @@ import (
 )
 
 // retry resends a failed request up to load.Target.Retries times, with backoff. got then has the response of the last
-// try, and the time and traffic of all tries.
+// attempt, and the time and traffic of all attempts.
 func (c *Client) retry(call *Call, got *Answer) {
 	for n := range call.Request.target.Retries {
 		if !got.mayRetry() || got.isGivenUp() || !c.sleep(c.firstRetry<<n) {
@@ -21,7 +21,7 @@ func (c *Client) retry(call *Call, got *Answer) {
 		if c.exchange(call, got) {
 			got.checks.judge(got)
 		}
-		if got.Outcome == stats.NotSent { // an earlier try was sent, so report that try's outcome
+		if got.Outcome == stats.NotSent { // an earlier attempt was sent, so report that attempt's outcome
 			got.Outcome, got.Reason, got.Cause, got.Err = failed.Outcome, failed.Reason, failed.Cause, failed.Err
 			got.Status, got.Header, got.Body = failed.Status, failed.Header, failed.Body
 			got.head, got.Whole, got.Answered = failed.head, failed.Whole, failed.Answered
@@ -31,7 +31,7 @@ func (c *Client) retry(call *Call, got *Answer) {
 	}
 }
 
-// mayRetry reports whether a client may try again: the target did not respond, or says that it could not at the moment.
+// mayRetry reports whether a client may retry: the target did not respond, or its status reports a temporary failure.
 func (a *Answer) mayRetry() bool {
 	switch a.Outcome {
 	case stats.Unknown:
@@ -44,7 +44,7 @@ func (a *Answer) mayRetry() bool {
 	return false
 }
 
-// sleep returns false if the load is stopped meanwhile.
+// sleep waits for d. It returns false if the load is stopped meanwhile.
 func (c *Client) sleep(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -12,7 +12,7 @@ import (
 
 func TestRequestsAreSentAgainAsOftenAsTheTargetAllows(t *testing.T) {
 	for name, c := range map[string]struct {
-		answers []int // 0: none, the connection is closed
+		answers []int // the status of each response; 0: the connection is closed instead
 		retries uint32
 		status  int
 		outcome stats.Outcome

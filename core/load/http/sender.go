@@ -32,7 +32,8 @@ func (s *sender) send(arrival arrivals.Arrival) {
 	answers.Put(got)
 }
 
-// record is apart from send, so that its copies of the response are not on the stack while thousands of requests wait.
+// record is separate from send, so that its copies of the response are not on the stack while thousands of requests
+// wait.
 //
 //go:noinline
 func (s *sender) record(got *Answer, searching bool) {

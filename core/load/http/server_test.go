@@ -81,7 +81,8 @@ type h2Server struct {
 	url         string
 	connections atomic.Int64
 	received    atomic.Int64 // requests
-	// do is called for each request, in order of arrival on a connection; a return of true answers it with 200.
+	// do is called for each request, in order of arrival on a connection. If it returns true, the server responds with
+	// 200.
 	do func(c *h2Conn, stream uint32) bool
 }
 
@@ -89,7 +90,7 @@ type h2Server struct {
 type h2Conn struct {
 	*http2.Framer
 	net.Conn
-	number int64 // of the connection, from 1
+	number int64 // the number of the connection, from 1
 }
 
 func serveHTTP2(t *testing.T, do func(c *h2Conn, stream uint32) bool) *h2Server {
@@ -133,10 +134,10 @@ func (s *h2Server) serve(conn net.Conn) {
 	}
 }
 
-// answer answers a request with 200 and no body.
+// answer responds to a request with 200 and no body.
 func (c *h2Conn) answer(stream uint32) { c.writeStatus(stream, true) }
 
-// writeStatus begins an answer with 200; last ends it without a body.
+// writeStatus begins a response with 200; last ends it without a body.
 func (c *h2Conn) writeStatus(stream uint32, last bool) {
 	var block headerBlock
 	encoder := hpack.NewEncoder(&block)

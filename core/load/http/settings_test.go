@@ -41,7 +41,7 @@ func keyPair(t *testing.T) []byte {
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
 }
 
-func TestTheClientCertificateIsShown(t *testing.T) {
+func TestTheClientCertificateIsPresented(t *testing.T) {
 	own := keyPair(t)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		block, _ := pem.Decode(own)
@@ -94,7 +94,7 @@ func TestTheMaximumOfConnectionsIsKept(t *testing.T) {
 	}
 }
 
-func TestTheWaitForAFreeConnectionIsTheTargetsDoing(t *testing.T) {
+func TestTheWaitForAFreeConnectionCountsAsResponseTime(t *testing.T) {
 	arrived, stalled := make(chan struct{}, 2), make(chan struct{})
 	url, _ := serve(t, func(http.ResponseWriter, *http.Request) {
 		arrived <- struct{}{}
@@ -111,7 +111,7 @@ func TestTheWaitForAFreeConnectionIsTheTargetsDoing(t *testing.T) {
 	require.Equal(t, causeNoneFree, late.Cause)
 	require.Empty(t, s.origin.waiting)
 
-	// Another waits until the first has its answer. It is sent only then.
+	// A second request waits until the first has its response, and is sent only then.
 	const pause = 5 * time.Millisecond
 	second := make(chan Answer)
 	go func() { second <- s.client.Do(Call{Request: s.request}) }()

@@ -20,8 +20,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// knownTarget answers each request after a time that it draws, and keeps these times. Its connections are pipes, so
-// that it works in virtual time.
+// knownTarget responds to each request after a random time, and records these times. Its connections are pipes, so that
+// it works in virtual time.
 type knownTarget struct {
 	draw  func(now time.Duration) time.Duration // now is the time since the start
 	began time.Time
@@ -67,8 +67,8 @@ func (k *knownTarget) measure(t *testing.T, plan load.Plan) (measured stats.Tall
 	return measured
 }
 
-// The quantiles of a run are those of an exact sort of what the target did, within the stated error.
-func TestQuantilesAreThoseOfTheTarget(t *testing.T) {
+// The quantiles of a run match the exact quantiles of the target's recorded response times, within the stated error.
+func TestQuantilesMatchTheTargetsResponseTimes(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for name, draw := range map[string]func(now time.Duration) time.Duration{
 		"constant": func(time.Duration) time.Duration { return 20 * time.Millisecond },

@@ -11,9 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// The stream of a request that was given up becomes free only later, without another request that ends and could call
-// the next one.
-func TestARequestGetsTheStreamOfOneThatWasGivenUp(t *testing.T) {
+// The HTTP/2 stream of an abandoned request becomes usable only later, when no other request is left whose end could
+// wake the waiting request.
+func TestARequestGetsTheStreamOfAnAbandonedRequest(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/stalled" {
 			<-r.Context().Done()

@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// listen answers one request with 204, and sends its bytes to requests.
+// listen responds to one request with 204, and sends the request's bytes to the channel requests.
 func listen(t *testing.T) (url string, requests <-chan string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -93,7 +93,7 @@ func TestHostHeaderReplacesTheHost(t *testing.T) {
 	require.Contains(t, <-requests, "\r\nHost: shop.example\r\n")
 }
 
-func TestRedirectIsAnAnswer(t *testing.T) {
+func TestARedirectIsAnOrdinaryResponse(t *testing.T) {
 	url, received := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "/elsewhere", http.StatusFound)
 	})
@@ -106,7 +106,7 @@ func TestRedirectIsAnAnswer(t *testing.T) {
 
 func TestAnswerIsReadNoFurtherThanTheBound(t *testing.T) {
 	url, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
-		for r.Context().Err() == nil { // without end
+		for r.Context().Err() == nil { // an endless body
 			if _, err := w.Write(make([]byte, 1000)); err != nil {
 				return
 			}
@@ -194,8 +194,8 @@ func TestHTTP2CarriesTheSameRequests(t *testing.T) {
 	require.EqualValues(t, 200, h2.Load())
 }
 
-// A target that refuses a long body answers at once, and may stop reading.
-func TestAnEarlyAnswerToALongBodyIsTaken(t *testing.T) {
+// A target that refuses a long body responds at once, and may stop reading.
+func TestAnEarlyResponseToALongBodyIsAccepted(t *testing.T) {
 	url := serveRaw(t, func(conn net.Conn, requests *bufio.Reader) {
 		if _, err := http.ReadRequest(requests); err == nil {
 			fmt.Fprint(conn, "HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n")
@@ -227,7 +227,7 @@ func TestLongBodiesArriveWhole(t *testing.T) {
 	}
 }
 
-func TestHostsArePutAsServersExpectThem(t *testing.T) {
+func TestHostsAreSentAsServersExpectThem(t *testing.T) {
 	for typed, want := range map[string][2]string{ // address and Host header
 		"http://h.test/":            {"h.test:80", "h.test"},
 		"https://h.test/":           {"h.test:443", "h.test"},

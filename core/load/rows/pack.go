@@ -17,8 +17,8 @@ type Rows struct {
 	count   int
 }
 
-// Pack makes a table of the columns that are needed; nil needs all. Each row has a value for every column. The
-// error says which bound is exceeded.
+// Pack makes a table of the columns for which needed returns true, or of all columns if needed is nil. Each row has a
+// value for every column. The error says which bound is exceeded.
 func Pack(columns []string, rows [][]string, needed func(column string) bool) (Table, error) {
 	t := Table{Count: uint64(len(rows))}
 	var packed bytes.Buffer

@@ -2,8 +2,8 @@ package rows
 
 import "math/bits"
 
-// permute returns position i of a random order of the numbers below count. Each round has another order, and each
-// order has every number once. It is computed for a single i, without the others: a Feistel network permutes the
+// permute returns position i of a random order of the numbers below count. Each round has another order, and each order
+// has every number once. It is computed for a single i, without the other positions: a Feistel network permutes the
 // numbers below a power of 4, and is repeated until the result is below count.
 func permute(i, count, round uint64) uint64 {
 	half := max(1, (bits.Len64(count-1)+1)/2)

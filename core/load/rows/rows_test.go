@@ -112,7 +112,7 @@ func TestATableOutOfBoundsIsRefused(t *testing.T) {
 		change(&bad)
 		require.ErrorContains(t, bad.Validate(), want)
 	}
-	// What a peer sends may not match, or be larger than it says.
+	// The packed rows that a peer sends may be more or fewer than the table's Count says.
 	for _, count := range []uint64{1, 3} {
 		packed, err := rows.Pack([]string{"a"}, [][]string{{"x"}, {"y"}}, nil)
 		require.NoError(t, err)

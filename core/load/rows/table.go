@@ -14,7 +14,8 @@ const (
 	MaxValues  = 4 << 20  // rows times columns
 	MaxText    = 16 << 20 // bytes of all values
 	MaxPacked  = 2 << 20  // bytes of all values, compressed: a job has to fit into one message
-	// MaxFileRows is the maximum for a table with a File, to which MaxRows, MaxValues and MaxText do not apply.
+	// MaxFileRows is the maximum number of rows of a table with a File, to which MaxRows, MaxValues and MaxText do not
+	// apply.
 	MaxFileRows = 1 << 30
 )
 

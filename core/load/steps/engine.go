@@ -18,7 +18,7 @@ const Name = "steps"
 
 // Engine runs iterations. Each run has its own connections: see load.Target.OwnConnections.
 type Engine struct {
-	// DataFiles is where the files are that are too large to be sent with a job. Set it before the first run.
+	// DataFiles is the folder of the data files that are too large to be sent with a job. Set it before the first run.
 	DataFiles datafile.Folder
 
 	config http.Config

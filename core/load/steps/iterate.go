@@ -29,27 +29,27 @@ type run struct {
 	env          core.Env
 	client       *http.Client
 	iterationCtx context.Context // ends when iterations in flight are given up
-	steps        []load.Step     // a target without steps has an empty one
+	steps        []load.Step     // a target without steps has a single empty step
 	plan         []prepared      // by step
 	table        *rows.Table     // nil without a data file
 	rows         datafile.Rows
 	values       []load.Value // values from earlier workflows
 	defined      []load.Value // values that the iteration defines: see load.Iteration
 	generated    map[string]generate.Expression
-	source       *generate.Source // of generated values and pauses
+	source       *generate.Source // the source of generated values and pauses
 	to           load.Recorder
 	requests     load.RequestRecorder  // nil if the recorder counts neither requests nor steps
 	explains     load.ExchangeRecorder // nil if the recorder wants no exchanges
 	several      bool                  // the arrivals are iterations: each has steps
 	provided     *provided
-	users        []user // of a closed plan; each is used by one goroutine at a time
+	users        []user // the users of a closed plan; each is used by one goroutine at a time
 	rowPerUser   bool   // a user keeps its row
 	keepsDefined bool   // a user keeps its defined values, because it takes some steps only once
 }
 
-// user is what one user keeps from one iteration to the next. In an open plan, each iteration has a new one.
+// user is what one user keeps from one iteration to the next. In an open plan, each iteration has a new user.
 type user struct {
-	number uint64 // of the user, over all workers
+	number uint64 // the number of the user, over all workers
 	owner  uint32 // the http.Call.User of its requests
 	jar    http.Jar
 	now    iteration // the current iteration; reused to avoid allocations
@@ -57,7 +57,8 @@ type user struct {
 	seen   []provision // the defined values, then the values that once-only steps have provided
 }
 
-// keep keeps the values of a once-only step for later iterations. If the step is repeated, they replace its old values.
+// keep keeps the values of a once-only step for later iterations. If the step is repeated, they replace its previous
+// values.
 func (u *user) keep(values []provision) {
 	u.seen = slices.DeleteFunc(u.seen, func(old provision) bool {
 		return slices.ContainsFunc(values, func(v provision) bool { return v.step == old.step && v.Name == old.Name })
@@ -65,7 +66,7 @@ func (u *user) keep(values []provision) {
 	u.seen = append(u.seen, values...)
 }
 
-// iteration is one user's way through the steps.
+// iteration is one pass of a user through the steps.
 type iteration struct {
 	run  *run
 	user *user
@@ -76,7 +77,7 @@ type iteration struct {
 
 	whole   load.Sample   // the iteration so far
 	hasSent bool          // a request was tried
-	paused  time.Duration // in all
+	paused  time.Duration // the total time of its pauses
 }
 
 // provision is a value that a step has provided.
@@ -86,7 +87,7 @@ type provision struct {
 }
 
 // invalidPause is the pause of a user who could send nothing, because its values make an invalid request. Without it,
-// the user would do nothing else than try again.
+// the user would retry in a busy loop.
 const invalidPause = time.Second
 
 // iterate runs the iteration of one arrival and records it.
@@ -139,11 +140,11 @@ func (it *iteration) wait(pause time.Duration) bool {
 	return true
 }
 
-// take sends step i until it has succeeded or may not be sent again, and returns the pause after a success. mayRenew
-// lets the user log in again for it, once.
+// take sends step i until it has succeeded or may not be sent again, and returns the pause after a success. If mayRenew
+// is set, the user may once repeat its login (load.Step.RenewOn) and try again.
 func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
 	step, name := &it.run.steps[i], it.run.plan[i].name
-	var early []load.Sample // the tries whose outcome depends on the last try
+	var early []load.Sample // the attempts whose outcome depends on the last attempt
 	var sample load.Sample
 	for goesOn := true; goesOn; {
 		before := len(it.seen)
@@ -161,7 +162,7 @@ func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
 			it.record(name, sample)
 			goesOn = it.renew(logins)
 		case sample.Outcome == stats.Failed && mayBeEarly && len(early)+1 < int(step.Tries):
-			sample.Exchange = nil // the last try explains a failure
+			sample.Exchange = nil // the last attempt explains a failure
 			early = append(early, sample)
 			it.add(&sample)
 			goesOn = it.wait(step.TryPause)
@@ -183,7 +184,7 @@ func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
 	return it.user.way.Succeeded(i, sample.Sent, &it.made), true
 }
 
-// renew takes earlier steps again, without their pauses, until one fails.
+// renew repeats earlier steps, without their pauses, until a step fails.
 func (it *iteration) renew(steps []int) bool {
 	for _, i := range steps {
 		if _, ok := it.take(i, false); !ok {
@@ -199,8 +200,8 @@ func (it *iteration) record(step string, sample load.Sample) {
 	it.add(&sample)
 }
 
-// report counts a request on its own, if the arrivals are iterations. If the first one was not sent, nothing of the
-// iteration was: the arrival counts as not sent.
+// report counts a request on its own, if the arrivals are iterations. If the first request was not sent, no part of the
+// iteration was sent: the arrival counts as not sent.
 func (it *iteration) report(step string, sample load.Sample, hasSent bool) {
 	to := it.run.requests
 	if to == nil || !it.run.several {
@@ -257,9 +258,9 @@ func (it *iteration) takeRow(number uint64) (cause string) {
 	return ""
 }
 
-// define adds the values that the iteration has from its start. One that cannot be made is left out, so a request that
-// uses it is invalid. A user with once-only steps keeps the values of its first iteration, because later requests refer
-// to what those steps have created with them.
+// define adds the values that the iteration has from its start. A value that cannot be made is left out, so a request
+// that uses it is invalid. A user with once-only steps keeps the values of its first iteration, because later requests
+// refer to what those steps have created with them.
 func (it *iteration) define() {
 	if len(it.run.defined) == 0 || len(it.user.seen) > 0 {
 		return
@@ -304,7 +305,8 @@ func (it *iteration) send(i int) (sample load.Sample, mayBeEarly bool) {
 		Request: request, Planned: planned, StatusOnly: extractor == nil || !extractor.NeedsHeader(),
 		Step: step.name, Exchanges: it.run.explains, User: it.user.owner,
 	}
-	if it.run.steps[i].Tries <= 1 { // A try is recorded late, and must not seem to hang until then.
+	// An attempt of a repeated step is recorded late, and must not look in flight until then.
+	if it.run.steps[i].Tries <= 1 {
 		call.Counts = it.run.requests
 	}
 	if it.run.users != nil || len(it.run.plan) > 1 || it.run.steps[i].Tries > 1 { // otherwise no cookie is sent back
@@ -320,7 +322,8 @@ func (it *iteration) send(i int) (sample load.Sample, mayBeEarly bool) {
 	return answer.Sample, answer.MayBeEarly
 }
 
-// extract keeps the values that a response provides, and fails it if it lacks one that a later step needs.
+// extract keeps the values that a response provides. It fails the request if the response lacks a value that a later
+// step needs.
 func (it *iteration) extract(step *prepared, extractor *http.Extractor, answer *http.Answer) {
 	if step.picks {
 		answer.Pick = it.made.Fraction()

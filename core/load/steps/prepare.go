@@ -53,7 +53,7 @@ func prepare(t load.Target, files datafile.Folder) ([]prepared, error) {
 	return plan, nil
 }
 
-// build makes what is the same in all iterations.
+// build prepares the parts of the step that are the same in all iterations.
 func (p *prepared) build() (err error) {
 	p.picks = slices.ContainsFunc(p.target.Provide, func(v load.Provide) bool { return v.Random })
 	if len(p.target.IterationPlaceholders()) == 0 {
@@ -67,7 +67,7 @@ func (p *prepared) build() (err error) {
 	return err
 }
 
-// fix lets each iteration send the same request.
+// fix builds the one request that every iteration sends for this step.
 func (p *prepared) fix(filled load.Target) (err error) {
 	if p.extractor, err = newExtractor(filled.Provide); err == nil {
 		p.request, err = http.NewRequest(filled)
@@ -94,7 +94,7 @@ func generated(t *load.Target) map[string]generate.Expression {
 	return found
 }
 
-// fill returns the request with the values of an iteration, and the extractor for its response, if it needs one.
+// fill returns the request with the values of an iteration, and the extractor for its response, if any.
 func (p *prepared) fill(
 	lookup func(name string) (load.Value, bool),
 ) (request *http.Request, extractor *http.Extractor, err error) {
@@ -148,7 +148,7 @@ func (p *provided) add(found []load.Value) {
 	}
 }
 
-// first returns those values that no other response provided before.
+// first returns the values that no other response provided before.
 func (p *provided) first(found []load.Value) (first []load.Value) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/http"
 )
 
-func TestValuesOfOneAnswerStayTogether(t *testing.T) {
+func TestValuesOfOneResponseStayTogether(t *testing.T) {
 	answer := func(user string) []load.Value {
 		return []load.Value{{Name: "token", Value: user}, {Name: "sid", Value: user}}
 	}
@@ -21,7 +21,7 @@ func TestValuesOfOneAnswerStayTogether(t *testing.T) {
 	p.pass = func(v load.Value) {
 		passed = append(passed, v)
 		if len(passed) == 1 {
-			p.add(answer("bob")) // arrives while the values of the first answer are passed on
+			p.add(answer("bob")) // arrives while the values of the first response are passed on
 		}
 	}
 	p.add(answer("ann"))

@@ -112,7 +112,7 @@ func run(t *testing.T, target load.Target, iterations uint64, provided func(load
 	return counted
 }
 
-func TestLaterStepsUseWhatEarlierOnesWereAnswered(t *testing.T) {
+func TestLaterStepsUseValuesFromEarlierResponses(t *testing.T) {
 	s := newShop(t)
 	var mu sync.Mutex
 	values := map[string]string{}
@@ -196,7 +196,8 @@ func TestIterationsInFlightAreGivenUpWhenTheLoadStops(t *testing.T) {
 	require.Equal(t, requests.Counts.Sent(), requests.Counts.OK, "only pauses were interrupted")
 }
 
-// users returns what two users have done, who each have iterations, or as many as fit into half a second.
+// users runs two users and returns their tally. Each runs the given number of iterations, or as many as fit into half a
+// second.
 func users(t *testing.T, target load.Target, iterations uint32) stats.Tally {
 	engine, err := steps.New(http.Config{})
 	require.NoError(t, err)

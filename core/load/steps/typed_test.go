@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/rows"
 )
 
-// A step sends back what the last one was answered, as it was.
+// A step sends back the values from the previous step's response, with their types unchanged.
 func TestValuesOfAnyTypeAreSentBack(t *testing.T) {
 	var mu sync.Mutex
 	var sent []string

@@ -36,7 +36,7 @@ func readUploads(requests []*load.Target, from datafile.Folder) (err error) {
 	return nil
 }
 
-// readUpload returns the worker's copy of a file, if it is the same as the job's.
+// readUpload returns the worker's copy of a file, if it is the same as the file that the job was submitted with.
 func readUpload(u *load.Upload, from datafile.Folder) ([]byte, error) {
 	name := path.Base(strings.ReplaceAll(u.Path, `\`, "/")) // the path may come from another operating system
 	at := filepath.Join(string(from), name)

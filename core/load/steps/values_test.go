@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/steps"
 )
 
-// pathsOf runs an iteration whose steps have paths as URLs, and returns those that the server has received.
+// pathsOf runs an iteration whose steps have paths as URLs, and returns the paths that the server has received.
 func pathsOf(t *testing.T, plan load.Plan, iteration load.Iteration) (paths []string) {
 	var mu sync.Mutex
 	server := httptest.NewServer(nethttp.HandlerFunc(func(_ nethttp.ResponseWriter, r *nethttp.Request) {

@@ -18,8 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/steps"
 )
 
-// requestsOf has one worker for each part of a plan run its part, and returns the requests that the target received,
-// sorted. Each names the account that was used.
+// requestsOf runs each part of a plan on a worker of its own, and returns the requests that the target received,
+// sorted. Each request names the account that was used.
 func requestsOf(t *testing.T, parts []load.Plan, iteration load.Iteration) (received []string) {
 	t.Helper()
 	var mu sync.Mutex
@@ -54,7 +54,7 @@ func requestsOf(t *testing.T, parts []load.Plan, iteration load.Iteration) (rece
 	return received
 }
 
-// The number of workers is the cluster's affair. The target gets the same requests, with the same rows and accounts.
+// The number of workers must not matter: the target gets the same requests, with the same rows and accounts.
 func TestOnePlanIsTheSameOnAnyNumberOfWorkers(t *testing.T) {
 	names := make([][]string, 12)
 	for i := range names {
@@ -117,7 +117,7 @@ func TestOnePlanIsTheSameOnAnyNumberOfWorkers(t *testing.T) {
 	}
 }
 
-// Two steps may provide one name, such as a token that the second one renews.
+// Two steps may provide the same name, such as a token that the second step renews.
 func TestTheLatestValueOfANameIsUsedUnlessItsStepIsNamed(t *testing.T) {
 	provide := []load.Provide{{Name: "token", Pointer: "/token"}}
 	iteration := load.Iteration{Steps: []load.Step{

@@ -45,7 +45,7 @@ func TestNarrowedRulesAllowOnlyWhatAllListsAllow(t *testing.T) {
 	}
 }
 
-func TestNarrowingChangesNoRulesAndNeedsNone(t *testing.T) {
+func TestNarrowingLeavesItsReceiverUnchangedAndAcceptsNil(t *testing.T) {
 	address := netip.MustParseAddr("192.0.2.7")
 	for _, rules := range []*Rules{nil, {}} {
 		same, err := rules.Narrow(nil)

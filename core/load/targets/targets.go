@@ -19,8 +19,8 @@ import (
 	"golang.org/x/net/idna"
 )
 
-// Rules is an operator's list of allowed targets. The zero value allows every address except the reserved ones:
-// link-local addresses, and those where clouds serve the credentials of a machine.
+// Rules is an operator's list of allowed targets. The zero value allows every address except reserved addresses:
+// link-local addresses, and the addresses at which clouds serve the credentials of a machine.
 type Rules struct {
 	hosts    []string // in lower case and ASCII; ".example.com" stands for every name below it
 	networks []netip.Prefix
@@ -31,7 +31,7 @@ type Rules struct {
 const maxEntries = 1000
 
 // Parse reads a list of allowed targets: addresses, networks ("10.0.0.0/8"), host names, and "*.example.com" for all
-// names below one. An empty list gives the zero value.
+// subdomains of a name. An empty list gives the zero value.
 func Parse(list []string) (Rules, error) {
 	var r Rules
 	if len(list) > maxEntries {
@@ -105,8 +105,8 @@ func normalized(host string) (string, error) {
 	return ascii, err
 }
 
-// reserved are the networks that are refused by default. To allow an address in one, a list must name the address, or
-// a network within the reserved network: a wider entry such as 0.0.0.0/0 is not enough.
+// reserved are the networks that are refused by default. To allow an address in such a network, a list must name the
+// address, or a network within the reserved network: a wider entry such as 0.0.0.0/0 is not enough.
 var reserved = []struct {
 	network netip.Prefix
 	what    string
@@ -172,7 +172,8 @@ func (r Rules) admits(host string, address netip.Addr) bool {
 	return r.isEmpty() || r.listsName(host) || r.lists(address.Unmap(), netip.Prefix{})
 }
 
-// NeedsAddress reports whether the decision about a host name depends on its address, apart from reserved ones.
+// NeedsAddress reports whether the decision about a host name depends on its address, apart from the check for reserved
+// addresses.
 func (r Rules) NeedsAddress(host string) bool {
 	return !r.isEmpty() && !r.listsName(host) || r.job != nil && r.job.NeedsAddress(host)
 }
@@ -193,13 +194,13 @@ func (r Rules) listsName(host string) bool {
 	})
 }
 
-// Networks that carry IPv4 addresses inside IPv6 addresses, for gateways.
+// These networks carry IPv4 addresses inside IPv6 addresses, for gateways.
 var (
 	nat64     = netip.MustParsePrefix("64:ff9b::/96")
 	sixToFour = netip.MustParsePrefix("2002::/16")
 )
 
-// embedded returns the IPv4 address that a gateway makes of an IPv6 address; it is invalid if there is none.
+// embedded returns the IPv4 address to which a gateway translates an IPv6 address; it is invalid if there is none.
 func embedded(address netip.Addr) netip.Addr {
 	bytes := address.As16()
 	switch {

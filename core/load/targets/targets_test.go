@@ -52,7 +52,7 @@ func TestWhichAddressesAListAllows(t *testing.T) {
 		{"*.shop.example", "eshop.example", "203.0.113.7", notListed},
 		{"load_target", "load_target", "203.0.113.7", ""}, // as containers are named
 		{"bücher.example", "xn--bcher-kva.example", "203.0.113.7", ""},
-		// A listed name does not open the addresses that its owner may point it to.
+		// Listing a name does not allow a reserved address, to which the name's owner could point it.
 		{"shop.example", "shop.example", "169.254.169.254", isReserved},
 		{"shop.example,169.254.169.254", "shop.example", "169.254.169.254", ""},
 	} {

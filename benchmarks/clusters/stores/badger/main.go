@@ -1,4 +1,4 @@
-// Command badger stores records in Badger, an LSM tree that writes through mappings. See package records.
+// Command badger stores records in Badger, an LSM tree that writes through memory mappings. See package records.
 package main
 
 import (

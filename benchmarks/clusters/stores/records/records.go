@@ -40,8 +40,8 @@ type Store struct {
 // Key returns the key of a record, for stores that need one.
 func Key(number uint64) []byte { return fmt.Appendf(nil, "%06d", number) }
 
-// Main is the main function. With sync, the store must have the setting with which a record survives a power cut
-// when Put has returned.
+// Main is the main function of a store's program. If sync is true, open must configure the store so that a record
+// survives a power cut once Put has returned.
 func Main(open func(sync bool) (Store, error)) {
 	noSync := flag.Bool("nosync", false, "open the store with the setting that does not sync")
 	flag.Parse()

@@ -1,5 +1,5 @@
-// Package native has the bugs that ops.Check finds in package tried as plain Go tests. Each fails as soon as the bug
-// shows, and says after how many attempts.
+// Package native reproduces, as plain Go tests, the bugs that ops.Check finds in the package named tried. Each test
+// fails as soon as its bug shows, and says after how many attempts.
 package native
 
 import (
@@ -118,7 +118,7 @@ func TestStartBesideWaitOfQuartz(t *testing.T) {
 	}
 }
 
-func TestAcquireOfNothing(t *testing.T) {
+func TestAcquireOfWeightZero(t *testing.T) {
 	s := semaphore.NewWeighted(1)
 	_ = s.Acquire(context.Background(), 1)
 	ctx, cancel := context.WithCancel(context.Background())

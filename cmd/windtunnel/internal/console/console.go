@@ -26,8 +26,10 @@ type Console struct {
 	Data      io.Writer       // standard output, for a file's content
 	Terminal  *os.File        // where Out writes to, if that may be a terminal
 
-	Fold       func(message string) string  // breaks the lines of an error message; nil leaves them as they are
-	SplitValue func(argument string) string // quotes the flag value that a shell split into argument; else ""
+	Fold func(message string) string // breaks the lines of an error message; nil leaves them as they are
+	// SplitValue returns the quoted value of a flag if argument is a piece that the shell has split off that value, and
+	// otherwise "".
+	SplitValue func(argument string) string
 
 	queue *logqueue.Queue // nil until QueueOutput
 }
@@ -46,7 +48,7 @@ func (c *Console) Printf(format string, args ...any) {
 	_, _ = io.WriteString(c.Out, Sanitize(fmt.Sprintf(format, args...))) // the reader may be gone
 }
 
-// Problem prints an error to standard error. An error may quote a URL or an argument, so its credentials are hidden.
+// Problem prints an error to standard error. It redacts credentials, because an error may quote a URL or an argument.
 func (c *Console) Problem(err error) {
 	text := Sanitize("windtunnel: " + redact.New().Hide(fmt.Sprint(err)) + "\n")
 	if c.Fold != nil {
@@ -65,7 +67,8 @@ func (p printer) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// Sanitize replaces characters that could control a terminal: messages have names, reasons and errors of other users.
+// Sanitize replaces characters that could control a terminal, because messages contain text from other users: names,
+// reasons and errors.
 func Sanitize(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {

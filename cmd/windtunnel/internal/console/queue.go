@@ -12,7 +12,7 @@ func (c *Console) QueueOutput() {
 	c.Out, c.Err = c.queue.Writer(c.Out, logqueue.Mark), c.queue.Writer(c.Err, logqueue.Mark)
 }
 
-// KeepOutput ends the dropping of output, before a result is printed.
+// KeepOutput stops Out and Err from dropping text. Call it before a result is printed.
 func (c *Console) KeepOutput() {
 	if c.queue != nil {
 		c.queue.KeepAll()

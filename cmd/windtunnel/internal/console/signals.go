@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
-// sameInterrupt is how long after the first signal further ones count as the same interrupt. timeout(1) signals the
+// sameInterrupt is how long after the first signal further signals count as the same interrupt. timeout(1) signals the
 // process and then its group, as does a terminal that closes: that is not a second interrupt by the user.
 const sameInterrupt = 500 * time.Millisecond
 

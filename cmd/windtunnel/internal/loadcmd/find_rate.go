@@ -30,10 +30,11 @@ type searchFlags struct {
 	FindRate string `sep:"none" placeholder:"TEXT" help:"Find the highest rate at which this holds: 'p99 < 200ms'."`
 }
 
-// searchTime is the default duration of a search without journeys, chosen so that it ends within two minutes.
+// searchTime is the default duration of a search whose iterations are short, chosen so that it ends within two minutes.
 const searchTime = 110 * time.Second
 
-// checkSearch replaces the conditions of a job by the conditions of --find-rate, or returns why it cannot be searched.
+// checkSearch replaces the thresholds of a job by the thresholds of --find-rate, or returns why the job cannot be
+// searched.
 func (r *RunCommand) checkSearch(job *jobfile.Job) error {
 	for _, f := range []struct {
 		name  string
@@ -77,8 +78,9 @@ func (r *RunCommand) checkSearch(job *jobfile.Job) error {
 	return err
 }
 
-// searchTime returns how long a search may take: the default for the length of its journeys, or --for, which has become
-// the duration of the job's load. With an error, that time is too short.
+// searchTime returns how long a search may take. journey is the duration of one iteration. The result is --for, which
+// spec already has as the duration of its load, or else a default that grows with journey. It returns an error if --for
+// is too short.
 func (r *RunCommand) searchTime(spec protocol.JobSpec, journey time.Duration) (time.Duration, error) {
 	waiting := (ratesearch.Config{Journey: journey}.Waiting() + time.Second - 1).Truncate(time.Second)
 	if r.For == "" {
@@ -125,9 +127,9 @@ type search struct {
 	steps      []ratesearch.Step
 	ends       []ending      // how each step ended
 	last       ending        // how the latest job ended, whether or not it counts as a step
-	discarded  time.Duration // the time of steps whose warm-up was shorter than their journeys
+	discarded  time.Duration // the time of steps whose warm-up was shorter than one iteration
 
-	mu      sync.Mutex // guards found, which a page reads
+	mu      sync.Mutex // guards found, which the web page reads
 	found   results.HighestRate
 	stopped bool // the search was stopped from outside, as by an interrupt
 }
@@ -174,8 +176,9 @@ func (r *RunCommand) findRate(c *commandIO, p *place, spec protocol.JobSpec, thr
 	return s.end(), nil
 }
 
-// planJourney gives the next steps the time for a journey. If --for is too short for that, it refuses a search that has
-// no result yet. Any other search gets as far as its time allows.
+// planJourney gives the next steps enough warm-up for iterations that take the time journey. If --for is too short for
+// that and the search has no result yet, it returns an error. A search that has a result continues as far as its time
+// allows.
 func (s *search) planJourney(journey time.Duration) error {
 	limit, err := s.command.searchTime(s.spec, journey)
 	if err != nil && len(s.steps) == 0 {
@@ -206,13 +209,13 @@ func (s *search) highest() *results.HighestRate {
 	return &found
 }
 
-// run runs a step. An interrupt during the step ends the search without it.
+// run runs a step. An interrupt during the step ends the search, and the step does not count.
 func (s *search) run(next ratesearch.Decision) error {
 	rate := findrate.Rounded(next.Rate)
 	if next.Confirms {
 		s.console.sayf("confirming %s for %v\n", results.PerSecond(rate), next.Length)
 	}
-	console := s.console.muted() // a line for the whole step says enough
+	console := s.console.muted() // print only one line for the whole step
 	console.step = " at " + results.PerSecond(rate)
 	thresholds, windows := s.thresholds, &findrate.Windows{}
 	thresholds.WarmUp = next.WarmUp
@@ -256,7 +259,7 @@ func (s *search) run(next ratesearch.Decision) error {
 	return nil
 }
 
-// discard leaves out a step that was too short for its journeys, so that the search repeats it with a longer warm-up.
+// discard leaves out a step that was too short for its iterations, so that the search repeats it with a longer warm-up.
 func (s *search) discard(took, journey time.Duration) error {
 	s.discarded += took
 	if err := s.planJourney(journey); err != nil {
@@ -266,7 +269,7 @@ func (s *search) discard(took, journey time.Duration) error {
 	return nil
 }
 
-// coolDown waits until an overloaded target has probably done what it still had to do.
+// coolDown waits until an overloaded target has probably worked off its backlog.
 func (s *search) coolDown(wait time.Duration) time.Duration {
 	select {
 	case <-time.After(wait):

@@ -131,8 +131,8 @@ func (i *InitCommand) content() (*convert.File, error) {
 	return file, nil
 }
 
-// contentUntil returns the content, unless ctx ends first. Reading a terminal or pipe cannot be interrupted, so the
-// conversion is left behind then: it writes nothing, and ends with the process.
+// contentUntil returns the content, unless ctx ends first. Reading a terminal or pipe cannot be interrupted, so in that
+// case the converting goroutine is abandoned: it writes nothing, and ends with the process.
 func (i *InitCommand) contentUntil(ctx context.Context) (*convert.File, error) {
 	var file *convert.File
 	done := make(chan error, 1)
@@ -152,7 +152,8 @@ func (i *InitCommand) contentUntil(ctx context.Context) (*convert.File, error) {
 	}
 }
 
-// record runs the proxy until the first interrupt. Its messages stay out of a job on standard output.
+// record runs the recording proxy until the first interrupt. If the job file goes to standard output, the proxy's
+// messages do not.
 func (i *InitCommand) record(c *commandIO) (*convert.File, error) {
 	if err := checkNew([]output{{"FILE", i.File}}); err != nil { // Fail now, before the user records anything.
 		return nil, exitcode.With(exitcode.Usage, err)
@@ -197,7 +198,7 @@ func (i *InitCommand) Run(c *commandIO) error {
 			return exitcode.With(exitcode.NotWritten, err)
 		}
 	}
-	if i.File == standardOutput { // Its comments name the variables.
+	if i.File == standardOutput { // Print no advice. The job file's comments name the secret variables.
 		return nil
 	}
 	c.Printf("%s is written: edit it, then `windtunnel run %s`\n", i.File, i.File)

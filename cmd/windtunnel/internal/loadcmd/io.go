@@ -15,10 +15,10 @@ import (
 type commandIO struct {
 	*remote.Process
 	screen *live.Screen // draws a running job on the terminal; nil: progress is printed as lines
-	title  string       // of the screen
-	step   string       // what follows the title in a step of a search
+	title  string       // the title of screen
+	step   string       // the text after the title while --find-rate runs one of its rates
 	page   *web.Page    // shows the job in a browser; nil without --web
-	site   *web.Server  // of the page
+	site   *web.Server  // serves page
 }
 
 // NewIO returns what the Run methods of this package take.

@@ -26,7 +26,7 @@ type jobFlags struct {
 	gateFlags
 }
 
-// gateFlags say where the gate is, and who asks.
+// gateFlags give the address of the gate, and the client's credentials.
 type gateFlags struct {
 	Gate string `help:"The gate's address, or A,B of several." default:"127.0.0.1:7400" placeholder:"HOST:PORT"`
 	remote.JoinFlag
@@ -67,7 +67,7 @@ func (f *gateFlags) withClient(c *commandIO, request func(context.Context, *clie
 // 12 s.
 const leaderTimeout = 20 * time.Second
 
-// awaitLeader repeats a request until one of several gates leads. standsBy is the error if none does.
+// awaitLeader repeats a request until one of several gates leads. standsBy is the error if no gate leads.
 func (f *gateFlags) awaitLeader(
 	c *commandIO, gateClient *client.Client, request func(context.Context, *client.Client) error, standsBy error,
 ) error {
@@ -87,10 +87,10 @@ func (f *gateFlags) awaitLeader(
 }
 
 // doubt records whether a request may have an effect although it has failed. A command repeats its request while no
-// gate leads, and the last error says nothing about the earlier tries.
+// gate leads, and the last error says nothing about the earlier attempts.
 type doubt struct{ exists bool }
 
-// note records the error of a try, and returns it.
+// note records the error of an attempt, and returns it.
 func (d *doubt) note(err error) error {
 	d.exists = d.exists || errors.Is(err, core.ErrIndefinite)
 	return err
@@ -102,7 +102,7 @@ func (d *doubt) explain(err error, advice string) error {
 		return err
 	}
 	explained := fmt.Errorf("%w. %s", err, advice)
-	if coded := new(exitcode.Error); errors.As(err, &coded) { // only the text inside an exit code is printed
+	if coded := new(exitcode.Error); errors.As(err, &coded) { // of an exitcode.Error, only the inner error is printed
 		return exitcode.With(coded.Code, explained)
 	}
 	return explained
@@ -248,7 +248,7 @@ func (f *FollowCommand) Run(c *commandIO) error {
 		return err
 	}
 	defer closeWeb()
-	// Reports a wrong gate or job at once, not only after the gate timeout.
+	// Ask for the status first, to report a wrong gate or job at once, and not only after the gate timeout.
 	var judged criteria.Criteria
 	var accepted time.Time
 	err = f.withClient(c, func(ctx context.Context, gateClient *client.Client) error {

@@ -37,14 +37,14 @@ func TestACommandWaitsUntilOneOfSeveralGatesLeads(t *testing.T) {
 	require.ErrorIs(t, flags.awaitLeader(c, nil, request, standsBy), rpc.StandBy, "it is not asked any more")
 }
 
-func TestAGateHasRefusedOnlyARequestWithoutEffect(t *testing.T) {
+func TestOnlyARequestWithoutEffectIsReportedAsRefused(t *testing.T) {
 	err := &rpc.CallError{Definite: true, Cause: rpc.Errorf(rpc.Busy, "no room")}
 	require.EqualError(t, remote.GateFailure("g:1", err), "the gate at g:1 refused: no room")
 	err.Definite = false
 	require.EqualError(t, remote.GateFailure("g:1", err), "the gate at g:1 reports: no room")
 }
 
-func TestAdviceIsGivenIfAnyTryMayHaveAnEffect(t *testing.T) {
+func TestAdviceIsGivenIfAnyAttemptMayHaveAnEffect(t *testing.T) {
 	var unknown doubt
 	busy := &rpc.CallError{To: "g:1", Method: "m", Definite: true, Cause: rpc.Busy}
 	require.Same(t, busy, unknown.explain(unknown.note(busy), "Look"))

@@ -58,7 +58,7 @@ func (l *ListCommand) Run(c *commandIO) error {
 	})
 }
 
-// listText prints jobs with their headlines, which are nil if they are not known.
+// listText prints jobs with their headlines, the main figures of their results. A headline is nil if it is not known.
 func listText(c *commandIO, list protocol.JobList, headlines []*results.Headline, now time.Time) {
 	if len(list.Jobs) == 0 {
 		c.Printf("no jobs\n")
@@ -95,7 +95,7 @@ func listText(c *commandIO, list protocol.JobList, headlines []*results.Headline
 	}
 }
 
-// about returns an estimated time: nobody needs its seconds if it has minutes.
+// about formats an estimated duration. It omits the seconds of a duration that has minutes.
 func about(d time.Duration) string {
 	if d > 2*time.Minute {
 		return jobspec.FormatDuration(d.Round(time.Minute))

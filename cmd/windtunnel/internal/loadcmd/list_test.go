@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// Jobs have names of other users. None may look like another job.
+// Other users choose the names of jobs. A name must not be able to forge the line of another job.
 func TestEachListedJobHasOneLine(t *testing.T) {
 	var out bytes.Buffer
 	list := protocol.JobList{Jobs: []protocol.ListedJob{

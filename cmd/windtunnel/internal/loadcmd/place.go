@@ -21,10 +21,11 @@ type place struct {
 	gate      core.Address
 	submitter *remote.Client
 	group     *cluster.Group // the cluster in this process; nil: the gate runs elsewhere
-	stops     []func()       // in the order in which they were started
+	stops     []func()       // functions that stop the parts, in the order in which the parts were started
 }
 
-// openPlace starts a cluster in this process for jobs like spec, unless the flags name a gate, and a client.
+// openPlace starts a client. Unless the flags name a gate, it first starts a cluster in this process that can run jobs
+// like spec.
 func (r *RunCommand) openPlace(c *commandIO, spec *protocol.JobSpec) (p *place, err error) {
 	p = &place{gate: core.Address(r.Gate)}
 	defer func() {
@@ -98,7 +99,7 @@ func (p *place) startCluster(c *commandIO, r *RunCommand, spec *protocol.JobSpec
 	return nil
 }
 
-// close stops everything, and returns why nodes in this process have failed: a bug in windtunnel.
+// close stops everything. It returns an error if a node in this process has crashed, which is a bug in windtunnel.
 func (p *place) close() (crashed error) {
 	if p.group != nil {
 		crashed = p.group.Err()

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// processorTime returns how long this process has used processors, in all.
+// processorTime returns the total CPU time of this process.
 func processorTime() time.Duration {
 	var used syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &used) != nil {

@@ -4,5 +4,5 @@ import (
 	"time"
 )
 
-// processorTime returns 0: it is not known here how long this process has used processors.
+// processorTime returns 0, because the CPU time of the process is not measured on Windows.
 func processorTime() time.Duration { return 0 }

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
-// program is a user's worker in Go (docs/load/jobs.md) that run starts itself, once for each datacenter.
+// program is a worker that a user has written in Go (docs/load/jobs.md). `windtunnel run` starts it once for each
+// datacenter.
 type program struct {
 	path      string
 	temporary string // folder of a program that was built
@@ -27,7 +28,7 @@ type program struct {
 	ended     sync.WaitGroup
 }
 
-// newProgram builds the package of a path, unless that is a program already.
+// newProgram builds the Go package at path, unless path is already an executable.
 func newProgram(c *commandIO, path string, cores uint32) (*program, error) {
 	p := &program{path: path, cores: cores, console: c}
 	file, err := os.Stat(path)
@@ -81,7 +82,7 @@ func (p *program) start(manager core.Address) error {
 	return nil
 }
 
-// stop ends the workers. What they counted has been reported.
+// stop ends the workers, which have already reported their measurements.
 func (p *program) stop() {
 	p.stopping.Store(true)
 	for i, process := range p.processes {

@@ -24,7 +24,7 @@ type progress struct {
 
 	mu        sync.Mutex // guards the fields below, which the subscription's task and the ticking goroutine use
 	status    protocol.JobStatus
-	at        time.Time // when status arrived; zero before the first
+	at        time.Time // when status arrived; zero before the first status
 	began     time.Time // when the job was accepted
 	state     string    // the last state printed
 	since     time.Time // when the state last changed
@@ -35,7 +35,7 @@ type progress struct {
 	recent    stats.Sketch  // response times of the windows since that line
 	answers   uint64        // responses in the windows since that line
 	silent    bool          // the gate's silence was printed
-	refusal   func() error  // why the gate refuses to continue for now; nil: it is not known
+	refusal   func() error  // why the gate refuses to continue for now; nil if not known
 }
 
 func newProgress(c *commandIO, job string, course *series.Recorder) *progress {
@@ -143,8 +143,8 @@ func (p *progress) update(s protocol.JobStatus, now time.Time) {
 	p.status, p.at, p.lost = s, now, len(s.Degraded)
 }
 
-// When the gate has been silent for staleAfter, figures are no longer printed, because they would seem new. After
-// silentFor the silence is reported: a client polls a gate that has nothing to report every 5 s.
+// When the gate has been silent for staleAfter, figures are not printed, because they would seem new. The silence is
+// reported only after silentFor, because a gate with nothing to report responds only to the client's poll, every 5 s.
 const (
 	staleAfter = 2 * time.Second
 	silentFor  = 7 * time.Second
@@ -207,7 +207,7 @@ func (p *progress) draw(now time.Time, silence time.Duration) {
 // lineFormat has the columns of the lines. With a few failed requests, they fit 80 columns.
 const lineFormat = "%7s %22s %8s %10s %7s %7s  %s\n"
 
-// line prints how much was sent, and the answers since the last line.
+// line prints how much was sent, and the responses since the last line.
 func (p *progress) line(elapsed time.Duration) {
 	counts, _, _ := p.status.InRequests()
 	sent, rate, answered, p50, p99 := max(p.sent, counts.Started, counts.Sent()), "", "", "", ""

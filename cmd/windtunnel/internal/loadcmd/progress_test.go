@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// The first status of a job may already be the one in which it stays.
+// A job may be waiting from its first status on, so that no change of state triggers the message.
 func TestAJobThatWaitsSaysWhatFor(t *testing.T) {
 	var out bytes.Buffer
 	p := newProgress(NewIO(&console.Console{Out: &out}), "j1", nil)
@@ -54,7 +54,7 @@ func TestLinesOfALargeJobFitEightyColumns(t *testing.T) {
 	}
 }
 
-func TestAStepOfASearchDoesNotMuteTheSearch(t *testing.T) {
+func TestMutingOneStepOfARateSearchDoesNotMuteTheSearch(t *testing.T) {
 	var out bytes.Buffer
 	c := NewIO(&console.Console{Out: &out})
 	c.muted().sayf("step\n")

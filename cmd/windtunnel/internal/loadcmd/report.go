@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// ReportCommand makes a page of a result that was written earlier.
+// ReportCommand makes an HTML report from a result that was written earlier.
 type ReportCommand struct {
 	Results string `arg:"" help:"Result of a run, written by --out; - for standard input."`
 	HTML    string `help:"File to write; - for standard output. Beside the result if left out." placeholder:"FILE"`

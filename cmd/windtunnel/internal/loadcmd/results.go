@@ -72,8 +72,8 @@ func (r *ResultsCommand) Run(c *commandIO) error {
 	return nil
 }
 
-// eachGate makes a request to each gate, because each has the results of jobs that ended while it led. It returns the
-// errors of the gates that failed, and err if all gates failed.
+// eachGate makes a request to each gate, because a gate stores only the results of jobs that ended while it was the
+// leader. It returns the errors of the gates that failed, and err if all gates failed.
 func (f *gateFlags) eachGate(c *commandIO, request func(context.Context, *client.Client) error) (
 	errs []error, err error,
 ) {
@@ -91,7 +91,7 @@ func (f *gateFlags) eachGate(c *commandIO, request func(context.Context, *client
 	return errs, errs[0]
 }
 
-// fetchKept returns the file results.json that a gate has kept of a job.
+// fetchKept returns the file results.json that a gate has stored for a job.
 func (f *gateFlags) fetchKept(c *commandIO, job string) (file []byte, err error) {
 	_, err = f.eachGate(c, func(ctx context.Context, gateClient *client.Client) error {
 		if file != nil {
@@ -196,7 +196,7 @@ func keptJSON(c *commandIO, list []protocol.KeptResult) error {
 	return nil
 }
 
-// document reads a result: from a file, or the one that a gate has kept of a job.
+// document reads a result from a file or, given the id of a job, from the gate that has stored it.
 func (f *gateFlags) document(c *commandIO, fileOrJob string) (*results.Document, error) {
 	if _, err := os.Stat(fileOrJob); fileOrJob == "-" || err == nil || strings.ContainsAny(fileOrJob, `./\`) {
 		return results.Read(fileOrJob)

@@ -37,7 +37,8 @@ type RunCommand struct {
 	Samples string        `env:"-" help:"Write a table with a row for each request to this file." placeholder:"FILE"`
 	Connect time.Duration `help:"How long to try to submit the job without progress." default:"30s"`
 
-	sampled func(load.Engine) load.Engine // adds a row to the samples for each request; nil: there are none
+	// Sampled wraps an engine so that each request adds a row to the file of --samples. It is nil without that flag.
+	sampled func(load.Engine) load.Engine
 
 	remote.JoinFlag
 	remote.CertificateFlags
@@ -47,7 +48,7 @@ type RunCommand struct {
 	requestFlags `group:"One request; --rate, --for and --users also change the load of a job file:"`
 }
 
-// thresholdFlags are conditions for a job besides the conditions of its file.
+// thresholdFlags are thresholds for a job, in addition to the thresholds in its job file.
 type thresholdFlags struct {
 	Threshold []string      `sep:"none" placeholder:"TEXT" help:"What must hold: 'p95 < 400ms'; may be repeated."`
 	WarmUp    time.Duration `placeholder:"10s" help:"First part of the load, which is not measured."`
@@ -76,7 +77,8 @@ func (r *RunCommand) job(c *commandIO) (*jobfile.Job, error) {
 		r.Job, r.URL = "", r.Job
 	}
 	f := r.requestFlags
-	f.Insecure = f.Insecure && (r.Job == "" || r.Gate == "") // Beside a job file, the flag is about the gate.
+	// With a job file and --gate, --insecure applies to the gate, not to the requests.
+	f.Insecure = f.Insecure && (r.Job == "" || r.Gate == "")
 	load := jobfile.Override{Rate: f.Rate, For: f.For, Users: f.Users, Iterations: f.Iterations}
 	byFlags := f.URL+f.Stages+f.Arrivals+f.Pause+f.Method+f.Data != "" || len(f.Header) > 0 ||
 		f.httpFlags != (httpFlags{})
@@ -303,7 +305,7 @@ func (r *RunCommand) runJob(c *commandIO, spec protocol.JobSpec, thresholds thre
 	return r.runAt(c, p, spec, thresholds, nil)
 }
 
-// runAt runs a job. step is nil unless the job is a step of a search.
+// runAt runs a job on the gate of p. step is nil unless the job tries one rate for --find-rate.
 func (r *RunCommand) runAt(
 	c *commandIO, p *place, spec protocol.JobSpec, thresholds threshold.Set, step *stepView,
 ) (end ending, err error) {
@@ -322,7 +324,7 @@ func (r *RunCommand) runAt(
 		return end, nil
 	}
 	var control web.Control
-	if step == nil { // a search chooses its rates itself
+	if step == nil { // --find-rate chooses its rates itself
 		control = controlOf(gate, submitter, submitted.Job)
 		if p.group != nil {
 			defer announce(submitted.Job, gate)()
@@ -335,14 +337,14 @@ func (r *RunCommand) runAt(
 		step: step, control: control,
 	})
 	if err == nil {
-		end.Result.Name = spec.Name // only a result that the gate has sent has the name already
+		end.Result.Name = spec.Name // a result that the client has built itself has no name yet
 	}
 	return end, err
 }
 
 func (r *RunCommand) unattended() time.Duration {
 	if r.Detach {
-		return 0 // without a limit
+		return 0 // the job never needs a follower
 	}
 	return follow.Unattended
 }

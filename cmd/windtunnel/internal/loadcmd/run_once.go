@@ -72,7 +72,7 @@ func (r *RunCommand) once(c *commandIO, job *jobfile.Job) error {
 		}()
 		spec = job.WithTarget(target.address)
 	}
-	t := &try{console: c, job: rand.Text(), values: map[string]load.Value{}, ended: map[string]bool{}}
+	t := &dryRun{console: c, job: rand.Text(), values: map[string]load.Value{}, ended: map[string]bool{}}
 	node, err := cluster.Start("try", "worker", cluster.Host{Log: c.Logger(r.Logs)},
 		func(env core.Env) (cluster.Role, error) {
 			return oneFunction(func() error { return t.run(c.Ctx, env, spec.Workflows) }), nil
@@ -95,15 +95,15 @@ func (r *RunCommand) once(c *commandIO, job *jobfile.Job) error {
 	return nil
 }
 
-// oneFunction is a program of a node that is one function.
+// oneFunction adapts a function to cluster.Role, so that it can run as a node.
 type oneFunction func() error
 
 // Run implements cluster.Role.
 func (r oneFunction) Run() error { return r() }
 
-// try sends workflows one after another, in the order in which they wait for each other. It is the recorder of their
+// dryRun sends workflows one after another, in the order of their dependencies. It is also the load.Recorder of their
 // requests.
-type try struct {
+type dryRun struct {
 	console  *commandIO
 	job      string                // stands for the id of a job, which seeds its random values
 	values   map[string]load.Value // by "workflow.name"
@@ -118,7 +118,7 @@ type try struct {
 	provided []load.Value        // values from the present workflow's latest request
 }
 
-func (t *try) run(ctx context.Context, env core.Env, workflows []protocol.WorkflowSpec) error {
+func (t *dryRun) run(ctx context.Context, env core.Env, workflows []protocol.WorkflowSpec) error {
 	engine, err := iterations.New(http.Config{})
 	if err != nil {
 		return err
@@ -146,7 +146,7 @@ func (t *try) run(ctx context.Context, env core.Env, workflows []protocol.Workfl
 }
 
 // send sends one workflow, without its pauses.
-func (t *try) send(ctx context.Context, env core.Env, engine load.Engine, w protocol.WorkflowSpec) error {
+func (t *dryRun) send(ctx context.Context, env core.Env, engine load.Engine, w protocol.WorkflowSpec) error {
 	target, missing := w.Target.FillProvided(func(name string) (load.Value, bool) {
 		value, known := t.values[name]
 		return value, known
@@ -177,33 +177,33 @@ func (t *try) send(ctx context.Context, env core.Env, engine load.Engine, w prot
 }
 
 // Released implements load.Recorder.
-func (t *try) Released(int) {}
+func (t *dryRun) Released(int) {}
 
 // NotStarted implements load.Recorder.
-func (t *try) NotStarted(int) {}
+func (t *dryRun) NotStarted(int) {}
 
 // Sending implements load.RequestRecorder.
-func (t *try) Sending(string) {}
+func (t *dryRun) Sending(string) {}
 
 // Request implements load.RequestRecorder.
-func (t *try) Request(load.Sample) {}
+func (t *dryRun) Request(load.Sample) {}
 
 // Active implements load.RequestRecorder.
-func (t *try) Active(time.Duration) {}
+func (t *dryRun) Active(time.Duration) {}
 
 // WantsExchange implements load.ExchangeRecorder.
-func (t *try) WantsExchange(string, stats.Outcome, int, string) bool { return true }
+func (t *dryRun) WantsExchange(string, stats.Outcome, int, string) bool { return true }
 
-// Done implements load.Recorder. It prints an iteration only if no step was printed, because it adds nothing to its
-// steps.
-func (t *try) Done(s load.Sample) {
+// Done implements load.Recorder. It prints an iteration only if no step was printed, because the iteration would only
+// repeat what its steps have shown.
+func (t *dryRun) Done(s load.Sample) {
 	if !t.shown {
 		t.Step("", s)
 	}
 }
 
 // Step implements load.StepRecorder.
-func (t *try) Step(name string, s load.Sample) {
+func (t *dryRun) Step(name string, s load.Sample) {
 	t.shown = true
 	t.requests++
 	t.console.Printf("\n%s\n", results.OneLine(strings.TrimSpace(t.workflow+" "+name)))
@@ -227,7 +227,7 @@ func (t *try) Step(name string, s load.Sample) {
 }
 
 // exchange shows a request and its response, after the redirects that led to the request.
-func (t *try) exchange(e *load.Exchange) {
+func (t *dryRun) exchange(e *load.Exchange) {
 	if e != nil {
 		t.exchange(e.Before)
 		shown := outcome.Exchange(&e.Exchange)

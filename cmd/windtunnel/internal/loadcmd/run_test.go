@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// --connect bounds the time, not the number of tries.
+// --connect bounds the time, not the number of attempts.
 func TestASubmissionIsRepeatedUntilItIsDecided(t *testing.T) {
 	for name, c := range map[string]struct {
 		last  error

@@ -10,8 +10,8 @@ import (
 
 var plainName = regexp.MustCompile(`^\w+$`)
 
-// runningFile returns the file in which `run` leaves the address of its own gate while a job runs there, or "" if the
-// user has no folder for it.
+// runningFile returns the file in which `windtunnel run` stores the address of its embedded gate while a job runs
+// there, or "" if the user has no folder for that file.
 func runningFile(job string) string {
 	cache, err := os.UserCacheDir()
 	if err != nil || !plainName.MatchString(job) {
@@ -20,8 +20,8 @@ func runningFile(job string) string {
 	return filepath.Join(cache, "windtunnel", "running", job)
 }
 
-// announce lets other commands of this user find the gate of a job that runs in this process, until withdraw. If that
-// fails, the job runs all the same.
+// announce lets other commands of this user find the gate of a job that runs in this process, until withdraw is called.
+// If the announcement fails, the job still runs.
 func announce(job string, gate core.Address) (withdraw func()) {
 	file := runningFile(job)
 	if file == "" || os.MkdirAll(filepath.Dir(file), 0o700) != nil || os.WriteFile(file, []byte(gate), 0o600) != nil {

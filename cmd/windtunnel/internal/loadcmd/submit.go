@@ -61,7 +61,7 @@ func (r *RunCommand) submit(c *commandIO, p *place, spec protocol.JobSpec) (prot
 }
 
 // withdraw cancels the job of an interrupted submission, and returns the command's last message. job is "" if no gate
-// has responded with the id. Only another submission with the same key gets it.
+// has responded with the job's id. In that case withdraw submits again with the same key, to learn the id.
 func (r *RunCommand) withdraw(c *commandIO, gate core.Address, key string, spec protocol.JobSpec, job string) error {
 	canceller, stop, err := c.StartCanceller(gate, c.Logger(false))
 	if err != nil {
@@ -105,8 +105,8 @@ func (r *RunCommand) adviceForUnknownJob(gate core.Address, name string) string 
 		runs, name, gate)
 }
 
-// untilDecided repeats a submission until a gate accepts or refuses it, or ctx ends. One submission ends after several
-// tries, which take a few seconds. mayBeAccepted means that the job may run in spite of the error.
+// untilDecided repeats a submission until a gate accepts or refuses it, or ctx ends. Each call of submit gives up after
+// several attempts, which take a few seconds. mayBeAccepted means that the job may run in spite of the error.
 func untilDecided(ctx context.Context, submit func() (protocol.Submitted, error)) (
 	_ protocol.Submitted, mayBeAccepted bool, _ error,
 ) {

@@ -27,8 +27,8 @@ type TargetCommand struct {
 	Shop     bool          `help:"Be a small shop to practise on: login, cart, slow and failing routes."`
 	Report   string        `help:"Write what was received to this file; - for standard output." placeholder:"FILE"`
 
-	// Child is set by run, which reads the address from standard output and ends the target by closing its standard
-	// input. That also happens if run is killed, so that no target is left behind.
+	// Child is set by `windtunnel run`, which reads the address from standard output and ends the target by closing its
+	// standard input. The input also closes if that command is killed, so no target is left behind.
 	Child bool `hidden:""`
 }
 
@@ -44,7 +44,7 @@ func (t *TargetCommand) Run(c *commandIO) error {
 	}
 	c.StopWithReader()
 	ctx, messages, prefix := c.Ctx, c.Out, "target listens on "
-	if t.Child { // run reads the bare address
+	if t.Child { // `windtunnel run` reads the bare address
 		ctx, prefix = untilClosed(ctx, os.Stdin), ""
 	} else {
 		c.reserveStandardOutput(t.report())
@@ -87,7 +87,7 @@ func untilClosed(ctx context.Context, in io.Reader) context.Context {
 	return ctx
 }
 
-// targetProcess is a target in its own process, so that its work is not measured together with the workers'.
+// targetProcess is a target in its own process, so that its CPU time is not counted as the workers' CPU time.
 type targetProcess struct {
 	command *exec.Cmd
 	address string
@@ -96,7 +96,7 @@ type targetProcess struct {
 	console *commandIO
 }
 
-// builtinJSON is the answer of a built-in target: a login, for jobs that use values from answers.
+// builtinJSON is the response of a built-in target: a login, for jobs that use values from responses.
 const builtinJSON = `{"token": "builtin"}`
 
 func startTarget(c *commandIO, report output) (*targetProcess, error) {

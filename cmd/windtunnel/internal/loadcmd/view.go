@@ -28,8 +28,8 @@ import (
 type watchConfig struct {
 	follow.Config
 
-	step    *stepView   // nil unless the job is a step of a search
-	control web.Control // of the page's buttons; nil: it has none
+	step    *stepView   // nil unless the job tries one rate for --find-rate
+	control web.Control // what the web page's buttons do; nil: the page has no buttons
 }
 
 // viewFlags are the flags of the commands that show a job until its end.
@@ -44,7 +44,8 @@ type viewFlags struct {
 
 	Markdown string `help:"Write a report in Markdown to this file." placeholder:"FILE"`
 	CSV      string `name:"csv" help:"Write a table for spreadsheets: a row for each second." placeholder:"FILE"`
-	// WINDTUNNEL_JUNIT names the report of sim, and WINDTUNNEL_JSON turns on the JSON of status and sim.
+	// These flags are not read from the environment: WINDTUNNEL_JUNIT already names the report of `windtunnel sim`, and
+	// WINDTUNNEL_JSON turns on the JSON of the commands status and sim.
 	JUnit string `name:"junit" env:"-" help:"Write a JUnit file with a test for each threshold." placeholder:"FILE"`
 	JSON  string `name:"json" env:"-" help:"Write the rows of --csv as JSON, one object a line." placeholder:"FILE"`
 
@@ -149,7 +150,7 @@ type ending struct {
 	outcome.Ending
 	unwritten []error // why files could not be written
 	unstopped error   // why the load may continue; repeated after the summary, where the user looks last
-	crashed   error   // of nodes in this process: a bug in windtunnel, whatever the result is
+	crashed   error   // the crash of a node in this process: a bug in windtunnel, whatever the result is
 }
 
 // watch shows a job until its result has arrived, and returns it; see follow.Job.Wait.

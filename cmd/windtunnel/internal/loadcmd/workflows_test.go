@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A failure has one issue, however often the script finds it.
+// The script .ci/open-issues opens one GitHub issue for a failure, however often it finds that failure.
 func TestEveryFailureHasOneIssue(t *testing.T) {
 	need.Program(t, "bash")
 	bin, folder := t.TempDir(), filepath.Join(t.TempDir(), "out")

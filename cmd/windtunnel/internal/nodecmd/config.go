@@ -12,8 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// LoadConfig reads a node's --config FILE: flags by name, each with one value, which is kept as typed. The command
-// line takes precedence over the environment, and that over the file. A name that is no command's flag is an error.
+// LoadConfig reads a node's --config FILE: flags by name, each with one value, which is kept as typed. The command line
+// takes precedence over the environment, and the environment over the file. A name that is no command's flag is an
+// error.
 func LoadConfig(r io.Reader) (kong.Resolver, error) {
 	name := "config file"
 	if file, is := r.(*os.File); is {

@@ -42,7 +42,7 @@ const (
 	maxRefusals     = 10_000 // remembered warnings; beyond this number they are forgotten, and logged again
 )
 
-// admit reports whether a warning is to be logged, and how many like it were omitted before.
+// admit reports whether a warning is to be logged, and how many equal warnings were omitted before.
 func (r *refusals) admit(record slog.Record) (omitted int, ok bool) {
 	sum, limit := sha256.New(), maxRepeats
 	if record.Message == core.DecisionMessage {
@@ -138,12 +138,12 @@ func (n *nodeFlags) logger(c *remote.Process) (*slog.Logger, func(), error) {
 	handler.decisions, flush = queueDecisions(file, slog.New(handler.log))
 	return slog.New(handler), func() {
 		flush()
-		go file.Close() // closing waits for a write that hangs
+		go file.Close() // in the background, because Close would wait for a write that hangs
 	}, nil
 }
 
-// queueDecisions returns the handler for a file of decisions. A full or hanging disk must not stop the node, so the
-// file may have gaps, each of which has a record with its size.
+// queueDecisions returns the handler for a file of authorization decisions. A full or hanging disk must not stop the
+// node, so records may be dropped. The file then gets a record that says how many are missing.
 func queueDecisions(file io.Writer, log *slog.Logger) (_ slog.Handler, flush func()) {
 	queue := &logqueue.Queue{}
 	return slog.NewJSONHandler(queue.Writer(&decisionFile{file: file, log: log}, func(dropped int) string {

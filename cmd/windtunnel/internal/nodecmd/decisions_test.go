@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-func TestDecisionsAreApartAndRepeatedRefusalsAreOmitted(t *testing.T) {
+func TestDecisionsHaveTheirOwnLogAndRepeatedRefusalsAreOmitted(t *testing.T) {
 	var normal, decisions bytes.Buffer
 	handler := decisionHandler{
 		log: slog.NewTextHandler(&normal, nil), decisions: slog.NewTextHandler(&decisions, nil), refusals: &refusals{},

@@ -24,7 +24,8 @@ func TestAlertsAndDashboardUseMetricsThatExist(t *testing.T) {
 		names := regexp.MustCompile(`windtunnel_\w+`).FindAllString(string(text), -1)
 		require.NotEmpty(t, names, file)
 		for _, name := range names {
-			name = regexp.MustCompile(`_(sum|count|bucket)$`).ReplaceAllString(name, "") // of a distribution
+			// The suffixes of a distribution's series.
+			name = regexp.MustCompile(`_(sum|count|bucket)$`).ReplaceAllString(name, "")
 			require.True(t, known[name], "%s: there is no metric %s", file, name)
 		}
 	}

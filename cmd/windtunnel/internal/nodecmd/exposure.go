@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
-// exposureFlags let the operator open what is closed by default.
+// exposureFlags let the operator allow network access that is refused by default.
 type exposureFlags struct {
 	Insecure bool `help:"Listen beyond loopback without certificates, open to everybody who reaches the port."`
 }
@@ -25,8 +25,8 @@ type pagesFlag struct {
 	OpenPages bool `help:"Show all jobs on the pages of --web to everybody, without a login."`
 }
 
-// opensPages reports whether a gate's pages need no login. They do not if the gate has no certificates, and everybody
-// who reaches the pages also reaches the gate's own port.
+// opensPages reports whether a gate's web pages can be seen without a login. That is so if the gate has no
+// certificates, and everybody who reaches the pages also reaches the gate's own port.
 func (f pagesFlag) opensPages(listen, pages string, hasCertificate bool) bool {
 	return f.OpenPages || !hasCertificate && (remote.IsLoopback(web.Address(pages)) || !remote.IsLoopback(listen))
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/storage/etcd"
 )
 
-// ledgerFlags are where several gates keep their jobs.
+// ledgerFlags name the ledger in which several gates keep their jobs.
 type ledgerFlags struct {
 	Ledger string        `help:"Jobs in etcd, for several gates: etcd://HOST:PORT,HOST:PORT/PREFIX." placeholder:"URL"`
 	Lease  time.Duration `help:"With --ledger: how long the leading gate may be silent." default:"10s"`
@@ -53,7 +53,7 @@ func (f *ledgerFlags) open(log *slog.Logger) (kept ledger.Ledger, closeLedger fu
 	if err != nil {
 		return nil, nil, exitcode.With(exitcode.NotStarted, fmt.Errorf("--ledger: %w", err))
 	}
-	return shared, func() { _ = shared.Close() }, nil // every commit was answered, or will be repeated
+	return shared, func() { _ = shared.Close() }, nil // every commit was acknowledged, or will be repeated
 }
 
 // etcdTLS returns how to connect to etcd, from the environment variables of etcdctl; nil: without TLS.

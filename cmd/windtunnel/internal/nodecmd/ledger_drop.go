@@ -13,11 +13,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 )
 
-// isEtcd reports whether an argument names a ledger in etcd, and no directory.
+// isEtcd reports whether an argument names a ledger in etcd rather than a directory.
 func isEtcd(place string) bool { return strings.HasPrefix(place, "etcd://") }
 
-// dropUnfinished prepares a ledger that was restored from a backup. Its unfinished jobs cannot continue: workers have
-// forgotten what the gate had acknowledged since, and a job that waited may have run, or been cancelled.
+// dropUnfinished prepares a ledger that was restored from a backup, by deleting its unfinished jobs. They cannot
+// continue: workers have discarded the reports that the gate has acknowledged since the backup, and a job that was
+// queued then may have run or been cancelled since.
 func dropUnfinished(c *remote.Process, arguments []string) error {
 	open := dataFlag{Data: arguments[0]}.open
 	if isEtcd(arguments[0]) {
@@ -56,8 +57,8 @@ func dropUnfinished(c *remote.Process, arguments []string) error {
 // renewed by a live gate.
 const maxLease = 70 * time.Second
 
-// awaitLease takes the lease, so that no gate leads while the ledger changes. A restored etcd has the lease of the gate
-// that led at the time of the backup, until that runs out.
+// awaitLease takes the lease, so that no gate leads while the ledger changes. A restored etcd still has the lease of
+// the gate that led at the time of the backup, until that lease expires.
 func awaitLease(c *remote.Process, shared ledger.Shared, self ledger.Candidate) error {
 	for begun, told := time.Now(), false; ; told = true {
 		holder, err := shared.Lease(c.Ctx, self, maxLease)
@@ -78,8 +79,9 @@ func awaitLease(c *remote.Process, shared ledger.Shared, self ledger.Candidate) 
 	}
 }
 
-// keepEndedJobs deletes all records but the records of jobs that have ended, in one commit. It also deletes the gate's
-// own record, so managers and clients take the next gate for a new gate, and give up the old gate's jobs.
+// keepEndedJobs deletes all records except the records of jobs that have ended, in one commit. It also deletes the
+// gate's own record, so that managers and clients treat the next gate as a new gate, and give up the previous gate's
+// jobs.
 func keepEndedJobs(ctx context.Context, l ledger.Ledger) (dropped []gate.StoredJob, ended int, err error) {
 	token, err := l.Claim(ctx)
 	if err != nil {
@@ -99,7 +101,7 @@ func keepEndedJobs(ctx context.Context, l ledger.Ledger) (dropped []gate.StoredJ
 	}
 	var changes []ledger.Change
 	err = l.Read(ctx, func(key string, _ []byte) error {
-		rest, ofJob := strings.CutPrefix(key, "job/") // package ledger lists the keys
+		rest, ofJob := strings.CutPrefix(key, "job/") // package ledger documents the format of the keys
 		if id, _, _ := strings.Cut(rest, "/"); !ofJob || !keep[id] {
 			changes = append(changes, ledger.Change{Key: key, Delete: true})
 		}

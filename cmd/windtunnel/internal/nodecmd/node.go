@@ -46,7 +46,7 @@ func (GateCommand) Help() string {
 		"ETCDCTL_KEY, ETCDCTL_USER, ETCDCTL_PASSWORD."
 }
 
-// dataFlag is where a gate keeps its jobs.
+// dataFlag names the directory in which a gate keeps its jobs.
 type dataFlag struct {
 	Data string `help:"Directory that keeps the jobs: they continue when the gate is started again." placeholder:"DIR"`
 }

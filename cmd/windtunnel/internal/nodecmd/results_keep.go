@@ -61,7 +61,7 @@ type resultKeeper struct {
 	jobs   map[string]keeping // the ended jobs, by id
 }
 
-// keeping is how far the result of a job is stored.
+// keeping is the progress of storing the result of one job.
 type keeping struct {
 	done    bool      // the complete result was stored; it is not stored again after its file expires
 	retryAt time.Time // when to try again if the result was incomplete, or could not be stored

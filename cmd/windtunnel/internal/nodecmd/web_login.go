@@ -31,7 +31,7 @@ func (a access) logins() *policy.Logins {
 // viewer returns the client that has sent a request, which is "" on open pages, and the status of the response.
 func (a access) viewer(r *http.Request) (client string, status int) {
 	logins := a.logins()
-	client, password, _ := r.BasicAuth() // without them, both are empty
+	client, password, _ := r.BasicAuth() // both are empty if the request has no credentials
 	switch {
 	case logins == nil && a.isOpen:
 		return "", http.StatusOK
@@ -59,8 +59,8 @@ func (a access) forViewers(serve web.ViewerHandler) http.HandlerFunc {
 	}
 }
 
-// forMonitoring guards the metrics, which have the figures of all teams. They need a login only if there are logins,
-// and then an operator's.
+// forMonitoring guards the metrics, which have the figures of all teams. If the policy defines logins, the metrics need
+// an operator's login. Otherwise they are open.
 func (a access) forMonitoring(handler http.Handler) http.HandlerFunc {
 	a.isOpen = true
 	return a.forViewers(func(w http.ResponseWriter, r *http.Request, client string) {

@@ -25,7 +25,8 @@ import (
 
 func passwordOf(client string) string { return "the long password of " + client }
 
-// policyWithLogins has ann and sam in team shop, and eva and tom in ads. root is an operator.
+// policyWithLogins returns a policy with ann and sam in the team shop, and eva and tom in the team ads. root is an
+// operator.
 func policyWithLogins(t *testing.T, clients ...string) *policy.Policy {
 	text := []byte("operators: root\nteams: {shop: {clients: [ann, sam]}, ads: {clients: [eva, tom]}}\nlogins:\n")
 	for _, client := range clients {
@@ -49,7 +50,7 @@ func TestWithLoginsATeamSeesOnlyItsOwnPages(t *testing.T) {
 	log, now := slog.New(slog.DiscardHandler), time.Now()
 	kept, err := archive.Open(t.TempDir(), archive.Limits{}, log)
 	require.NoError(t, err)
-	require.NoError(t, kept.Add(&results.Document{ // tom has moved since
+	require.NoError(t, kept.Add(&results.Document{ // tom has changed teams since this job ran
 		Job: "j1", Name: "checkout", Owner: "tom", Team: "shop", State: "COMPLETED", Started: &now,
 	}))
 	teams, config := policyWithLogins(t, "ann", "eva", "root", "sam"), gate.DefaultConfig()

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 )
 
-func TestAJoinEndsAtAnInterruptOrAtItsTime(t *testing.T) {
+func TestAJoinEndsAtAnInterruptOrAtItsTimeout(t *testing.T) {
 	authority, err := certificates.CreateAuthority(filepath.Join(t.TempDir(), "authority"), time.Now)
 	require.NoError(t, err)
 	token, err := authority.NewToken(certificates.Client, "ci", time.Hour)

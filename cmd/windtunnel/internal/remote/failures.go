@@ -73,8 +73,9 @@ func GateFailure(gate core.Address, err error) error {
 	return &sentence{text, err}
 }
 
-// withoutLeader describes a call that has reached no leader. format takes the address of the gate, and then args. Of
-// several gates it names only the one whose error this is: the others may have responded, and one of them may lead.
+// withoutLeader describes a call that has reached no leader. format takes the address of the gate, and then args. With
+// several gates, the text names only the gate that caused err: the other gates may have responded, and one of them may
+// be the leader.
 func withoutLeader(gates core.Address, err error, format string, args ...any) string {
 	describe := func(gate core.Address) string { return fmt.Sprintf(format, append([]any{gate}, args...)...) }
 	var call *rpc.CallError

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-func TestAFailureOfOneGateIsNotSaidOfAll(t *testing.T) {
+func TestAFailureOfOneGateNamesOnlyThatGate(t *testing.T) {
 	const none = "none of the gates at a:1,b:1 responds as the leader"
 	unreachable := &core.UnreachableError{Address: "b:1", Reason: "no response in time"}
 	for _, c := range []struct {

@@ -21,20 +21,21 @@ import (
 // Process is the console of a command that connects to nodes, with its certificate.
 type Process struct {
 	*console.Console
-	TLS    *transport.TLS       // of its connections; nil: they are plain
+	TLS    *transport.TLS       // the TLS settings of the process's connections; nil: no TLS
 	Member *certificates.Member // provides TLS; nil without certificates
 
 	JoinWithin time.Duration // how long a client tries to get its certificate; 0: ResponseTimeout
 }
 
-// ResponseTimeout returns the timeout of a request to gates, whose addresses are separated by commas. Each gate adds to
-// it, because a gate that hangs uses up its part before the next gate is asked.
+// ResponseTimeout returns the timeout of a request to gates, whose addresses are separated by commas. The timeout grows
+// with the number of gates, because a gate that hangs uses up its share before the next gate is asked.
 func ResponseTimeout(gates core.Address) time.Duration {
 	const perGate = 10 * time.Second
 	return perGate * time.Duration(role.NewGates(gates).Len())
 }
 
-// CloseTimeout is the time that nodes get in addition to their work, to write what is queued and to close.
+// CloseTimeout is the extra time that stopping nodes get, after their work has ended, to write what is queued and to
+// close.
 const CloseTimeout = 5 * time.Second
 
 // Client is a client of a gate, and the environment in which it runs.
@@ -43,8 +44,8 @@ type Client struct {
 	Env core.Env
 }
 
-// StartClient starts a client of a gate. stop stops it after everything queued has been shown. Jobs that it submits
-// are cancelled when nobody has followed them for the time unattended; 0: never.
+// StartClient starts a client of a gate. stop stops it after everything queued has been shown. A job that the client
+// submits is cancelled when nobody has followed it for the duration unattended, or never if that is 0.
 func (c *Process) StartClient(gate core.Address, log *slog.Logger, unattended time.Duration) (
 	gateClient *Client, stop func(), err error,
 ) {

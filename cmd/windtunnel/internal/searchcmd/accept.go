@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
-// AcceptCommand lists failures as accepted.
+// AcceptCommand adds failures to accepted.yaml, so that they do not fail a search.
 type AcceptCommand struct {
 	Files    []string `arg:"" optional:"" help:"Failure files of Go tests."`
 	All      bool     `help:"Accept all failures of the last search in this module." env:"-"`
@@ -46,7 +46,7 @@ func (a *AcceptCommand) Run(c *console.Console) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	all, err := candidatesOf(c, last) // Nothing is written unless all files are right.
+	all, err := candidatesOf(c, last) // Nothing is written unless all files are valid.
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
@@ -119,7 +119,7 @@ func replayAll(c *console.Console, last accept.Search, all []acceptCandidate) er
 	return err
 }
 
-// add accepts a failure unless it is gone, and prints what has become of it.
+// add accepts a failure unless its replay passes, and prints the outcome.
 func (a *AcceptCommand) add(c *console.Console, f acceptCandidate) error {
 	name := f.File.Scenario + ": " + f.File.Failure.Key
 	if f.IsGone {

@@ -5,7 +5,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/demo"
 )
 
-// DemoCommand shows how the simulator finds one of the nine faults.
+// DemoCommand shows how the simulator finds one of nine known bugs, F1 to F9, after it is reintroduced.
 type DemoCommand struct {
 	Fault string `arg:"" optional:"" default:"F4" help:"F1 to F9, F5-lock, or all."`
 }

@@ -48,7 +48,8 @@ const (
 	lost  = "job %s was <lost>"
 )
 
-// night runs some of three shards, each in a copy of the merged folder, and returns their folders.
+// night runs a nightly search of three shards, and returns their folders. which has the digits of the shards that run.
+// Each shard starts in a copy of the merged folder.
 func night(t *testing.T, merged string, base uint64, which string, all ...explore.Scenario) (folders []string) {
 	t.Helper()
 	for _, i := range which {
@@ -241,7 +242,8 @@ func TestCoverageProfilesAddUp(t *testing.T) {
 		textOf(t, m.Out, "cover-merged.out"))
 }
 
-// The sample is a shard of a second night, in its copy of the merged folder of the first.
+// The sample is the folder of one shard of a second nightly search. That shard started from a copy of the first
+// search's merged folder.
 func TestAFolderOfFormat1IsMerged(t *testing.T) {
 	sample := cmp.Or(need.Record(), "testdata/format1")
 	if need.Record() != "" {

@@ -35,7 +35,8 @@ func (f recheckFlags) question(ctx context.Context, path string) (recheck.Questi
 	case err != nil:
 		return q, err
 	case failure.suite != nil:
-		if home, unknown := accept.Home(ctx, failure.Kept, ""); unknown == nil { // The build reports a missing package.
+		// If the package is missing, the build reports that later.
+		if home, unknown := accept.Home(ctx, failure.Kept, ""); unknown == nil {
 			q.Accepted, err = accept.OfTest(home, q.File.Scenario)
 		}
 		return q, cmp.Or(err, f.checkRecordedServers(q.File))

@@ -32,8 +32,8 @@ type resolved struct {
 	location, test, source string
 }
 
-// incidentTest is the source of a test that runs an incident. It must compile in every commit that supports incidents,
-// so it uses only released names.
+// incidentTest is the source of a test that simulates an incident: a recorded outage of a real load test. It must
+// compile in every commit that supports incidents, so it uses only released names.
 const incidentTest = `package scenarios_test
 
 import (

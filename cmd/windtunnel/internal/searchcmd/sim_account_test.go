@@ -27,7 +27,7 @@ func TestSimAndItsMergeAccountForEveryEnd(t *testing.T) {
 	idle := func(o *explore.Outcome) { o.Faults = []explore.Fault{{Kind: "crash"}} }
 	for says, way := range map[string]struct {
 		code int
-		end  func(*explore.Outcome) // of the third call
+		end  func(*explore.Outcome) // changes the outcome of the third run
 	}{
 		"failures: 0":                 {exitcode.OK, func(*explore.Outcome) {}},
 		"failed: s: a.go:1":           {exitcode.Failed, fail},
@@ -89,7 +89,7 @@ func TestSimNamesPendingPanicsAndWorkloadsThatNeverRan(t *testing.T) {
 	require.Regexp(t, `(?s)a panic in s/boot.*workload b/late in open.*nothing was checked`, out.String())
 }
 
-func TestShrinkingGetsItsRunsUnlessItsTimeIsGiven(t *testing.T) {
+func TestShrinkingMakesItsMinimumRunsUnlessATimeLimitIsGiven(t *testing.T) {
 	for _, flags := range [][]string{nil, {"--shrink=10s"}} {
 		var sim SimCommand
 		var test TestCommand

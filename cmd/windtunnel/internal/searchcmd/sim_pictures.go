@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
-// pictures are the flags for files that show a run.
+// pictures are the flags that ask for a diagram or an exported trace of a run.
 type pictures struct {
 	Trace  string   `help:"Write a space-time diagram of the failure, as one HTML page." placeholder:"FILE.html"`
 	Export []string `help:"Export as chrome, shiviz, jsonl or porcupine." placeholder:"FORMAT=FILE" sep:"none"`

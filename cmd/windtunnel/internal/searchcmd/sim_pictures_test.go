@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-func TestARunWithoutAHistoryHasNoneToExport(t *testing.T) {
+func TestARunWithoutAHistoryCannotExportAHistory(t *testing.T) {
 	folder := t.TempDir()
 	wanted, err := pictures{Export: []string{"porcupine=" + filepath.Join(folder, "x")}}.begin()
 	require.NoError(t, err)

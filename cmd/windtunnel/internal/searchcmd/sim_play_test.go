@@ -21,7 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// lateBy calls fail in about half of its runs. The delay of its only task is drawn.
+// lateBy returns a scenario whose only task sleeps for a random time. It calls fail if that time is not zero, which is
+// in about half of the runs.
 func lateBy(name string, fail func(r *check.Run, by time.Duration)) explore.Scenario {
 	return check.Scenario(name, func(r *check.Run) {
 		by := check.Draw(r, "late by", 0, 0, 5*time.Millisecond, 30*time.Millisecond)
@@ -48,8 +49,8 @@ func failsOnTwoLines(r *check.Run, by time.Duration) {
 	r.Fatalf("late by %v", by)
 }
 
-// played runs a campaign of 60 seeds and returns its output.
-func played(t *testing.T, s *SimCommand, all ...explore.Scenario) (code int, out, problems string) {
+// runCampaign runs a campaign of 60 seeds and returns its output.
+func runCampaign(t *testing.T, s *SimCommand, all ...explore.Scenario) (code int, out, problems string) {
 	t.Helper()
 	var o, p bytes.Buffer
 	c := &console.Console{Ctx: t.Context(), Out: &o, Err: &p}
@@ -71,7 +72,7 @@ func filesIn(t *testing.T, folder, pattern string) []string {
 
 func TestCampaignReportsACauseOnceAndContinues(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute, Verbose: true}
-	code, out, problems := played(t, s, lateBy("late", failsOnTwoLines), lateBy("good", holds))
+	code, out, problems := runCampaign(t, s, lateBy("late", failsOnTwoLines), lateBy("good", holds))
 	require.Equal(t, 1, code, problems)
 	require.Equal(t, 1, strings.Count(problems, "--- FAIL: late\n"), problems)
 	require.Regexp(t, `(?m)^ *late +60 .* 0 of 1 .* 1$`, out)
@@ -123,7 +124,7 @@ replay: windtunnel replay `+regexp.QuoteMeta(textfmt.ShellQuote(path))+"\n", pri
 	require.NoError(t, err)
 	require.Zero(t, early.ShrunkFrom)
 	s.Out = killed
-	code, _, problems := played(t, s, lateBy("late", failsOnTwoLines))
+	code, _, problems := runCampaign(t, s, lateBy("late", failsOnTwoLines))
 	require.Equal(t, 1, code)
 	require.NotContains(t, problems, "--- new failure")
 	require.Contains(t, problems, "--- known failure: late: ")
@@ -136,13 +137,13 @@ replay: windtunnel replay `+regexp.QuoteMeta(textfmt.ShellQuote(path))+"\n", pri
 
 func TestResumedCampaignKnowsItsCauses(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute}
-	_, _, problems := played(t, s, lateBy("late", fails))
+	_, _, problems := runCampaign(t, s, lateBy("late", fails))
 	require.Contains(t, problems, "--- FAIL: late\n")
 	kept := filesIn(t, s.Out, "*")
 
 	summary := filepath.Join(t.TempDir(), "summary.md")
 	s.Summary = summary
-	code, _, problems := played(t, s, lateBy("late", fails))
+	code, _, problems := runCampaign(t, s, lateBy("late", fails))
 	require.Equal(t, 1, code, "what is known still fails")
 	require.NotContains(t, problems, "--- FAIL")
 	require.Contains(t, problems, "replayed "+filesIn(t, s.Out, "*.json")[0]+": "+explore.Identical.String()+"\n")
@@ -152,12 +153,12 @@ func TestResumedCampaignKnowsItsCauses(t *testing.T) {
 	require.NoError(t, err)
 	require.Regexp(t, `### late: .* \(known, [1-9]\d* runs\)`, string(page))
 
-	code, out, problems := played(t, s, lateBy("late", holds))
+	code, out, problems := runCampaign(t, s, lateBy("late", holds))
 	require.Zero(t, code, "the bug is gone: %s", problems)
 	require.Contains(t, problems, ": "+explore.Gone.String()+"\n")
 	require.Contains(t, out, "failures: 0\n")
 
-	code, _, problems = played(t, s, lateBy("late", failsOnTwoLines))
+	code, _, problems = runCampaign(t, s, lateBy("late", failsOnTwoLines))
 	require.Equal(t, 1, code)
 	require.Contains(t, problems, ": "+explore.OtherFailure.String()+"\n")
 	require.Equal(t, 1, strings.Count(problems, "--- FAIL: late\n"), "another cause is new: %s", problems)
@@ -182,12 +183,12 @@ func TestATaskThatBlocksNativelyIsReportedWithItsSeed(t *testing.T) {
 
 func TestADamagedFailureFileDoesNotTurnACampaignGreen(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute}
-	_, _, _ = played(t, s, lateBy("late", fails))
+	_, _, _ = runCampaign(t, s, lateBy("late", fails))
 	path := filesIn(t, s.Out, "*.json")[0]
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(path, text[:len(text)/2], 0o600))
-	code, out, problems := played(t, s, lateBy("late", holds))
+	code, out, problems := runCampaign(t, s, lateBy("late", holds))
 	require.Equal(t, 1, code)
 	require.Contains(t, problems, path)
 	require.Contains(t, out, "failures: 1\n")
@@ -196,11 +197,11 @@ func TestADamagedFailureFileDoesNotTurnACampaignGreen(t *testing.T) {
 func TestStopEarlyStopsAtTheFirstFailureThatIsNotKnown(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), StopEarly: true}
 	runs := regexp.MustCompile(`(?m)^(\d+) runs, .* in `)
-	code, out, _ := played(t, s, lateBy("late", fails), lateBy("good", holds))
+	code, out, _ := runCampaign(t, s, lateBy("late", fails), lateBy("good", holds))
 	require.Equal(t, 1, code)
 	require.NotEqual(t, "120", runs.FindStringSubmatch(out)[1])
 
-	code, out, _ = played(t, s, lateBy("late", fails), lateBy("good", holds))
+	code, out, _ = runCampaign(t, s, lateBy("late", fails), lateBy("good", holds))
 	require.Equal(t, 1, code)
 	require.Equal(t, "120", runs.FindStringSubmatch(out)[1])
 }
@@ -210,7 +211,7 @@ func TestCampaignWritesReportsForCI(t *testing.T) {
 	s := &SimCommand{Out: folder, simReports: simReports{
 		JUnit: filepath.Join(folder, "junit.xml"), Summary: filepath.Join(folder, "summary.md"), GitHub: true,
 	}}
-	_, _, problems := played(t, s, lateBy("late", fails), lateBy("good", holds))
+	_, _, problems := runCampaign(t, s, lateBy("late", fails), lateBy("good", holds))
 	require.Regexp(t,
 		`(?m)^::error file=cmd/windtunnel/internal/searchcmd/sim_play_test\.go,line=\d+,title=late%3A `, problems)
 	require.Equal(t, 1, strings.Count(problems, "::error "))

@@ -94,7 +94,7 @@ func (r *ReplayCommand) replayTest(c *console.Console, failure resolved) error {
 	return nil
 }
 
-// errUnfollowed means that a replay has passed, but has not been the recorded run.
+// errUnfollowed means that a replay has passed, but has diverged from the recorded run.
 var errUnfollowed = errors.New("the replay has no verdict; to confirm a fix, use windtunnel verify")
 
 // replayDoubt is called when a replay has not reproduced its failure. It returns an error if the replay is

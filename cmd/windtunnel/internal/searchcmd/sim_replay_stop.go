@@ -15,8 +15,8 @@ import (
 
 func (r *ReplayCommand) point() stop.Point { return stop.Point{Step: r.Until, Text: r.Break} }
 
-// stop replays a failure up to a step or an event and prints the state of the World there. If the run ends before, it
-// prints how.
+// stop replays a failure up to a step or an event and prints the state of the World there. If the run ends before that
+// point, it prints how the run has ended.
 func (r *ReplayCommand) stop(c *console.Console, file explore.File, play func(*check.Run)) error {
 	text, failed := r.point().Replay(file, play)
 	c.Printf("%s", text)
@@ -51,7 +51,7 @@ func (r *ReplayCommand) stopTest(c *console.Console, file explore.File, body exp
 // maxShown is how many events are printed before the point at which a replay stops.
 const maxShown = 20
 
-// goroutinesAt returns the latest event of each goroutine, and then the last events of all.
+// goroutinesAt returns the latest event of each goroutine, and then the last events of the whole run.
 func goroutinesAt(events []trace.Event) string {
 	var b strings.Builder
 	last := events[len(events)-1]

@@ -130,7 +130,7 @@ func (t *TestCommand) search(c *console.Console, base uint64) error {
 	config := t.config(c, t.Shard.Base(base))
 	config.Shard = t.Shard
 	if _, areGoTests := t.suite.(search.GoTests); areGoTests && !t.NoPlain {
-		// Like go test, a search without the names of packages takes nothing from the cache.
+		// Like go test, a search without package arguments uses no cached results.
 		config.Plain = &plainrun.Options{Timeout: t.Timeout, NoCache: t.NoCache || len(t.Packages) == 0, NoVet: t.NoVet}
 	}
 	if err := shards.CheckCoverage(t.Out); err != nil && config.Cover {

@@ -44,7 +44,7 @@ func (o *OpsCommand) Run(c *console.Console) error {
 	return nil
 }
 
-// writeDraft writes a draft into its package. It replaces no file, because the user may have edited that.
+// writeDraft writes a generated test into its package. It never replaces a file, because the user may have edited it.
 func writeDraft(c *console.Console, draft typetest.Draft) error {
 	if draft.Path == "" {
 		return exitcode.With(exitcode.Usage, errors.New("--write needs a type of your own module"))

@@ -1,8 +1,11 @@
-// Package accounting counts the requests of one job, each exactly once, and makes pushes of what it has counted.
+// Package accounting counts the requests of one job, each exactly once, and turns the counts into pushes, the numbered
+// messages to clients.
 //
-// An attempt is opened for one worker, whose entries then count. It ends with its final entry, or is closed when its
-// worker is lost; what that worker may have sent beyond its entries gets a bound. Package job decides when any of this
-// happens. Nothing here waits, and only Totals is safe for concurrent use. All times are of the job's clock.
+// An attempt is one worker's run of its part of a workflow, and reports its measurements in numbered entries. Entries
+// count once their attempt is opened. An attempt ends with its final entry, or is closed when its worker is lost; the
+// accounting then computes a bound for the requests that the worker may have sent without reporting them. Package job
+// decides when any of this happens. Nothing here waits, and only Totals is safe for concurrent use. All times are by
+// the job's clock.
 package accounting
 
 import (
@@ -29,7 +32,7 @@ type Observer interface {
 type Config struct {
 	Observer
 	Windows             stats.Config
-	PushInterval        time.Duration // between periodic pushes at level NONE
+	PushInterval        time.Duration // between periodic pushes, without backpressure
 	PushBytes           int           // maximum size of one push
 	LogPushes, LogBytes int           // bounds of the push log
 }
@@ -93,8 +96,8 @@ func (a *Accounting) Fields(c *wire.Coder) {
 	restored.Publish(&a.Totals.shared)
 }
 
-// LaterFields visits fields 25 to 27 of a job's stored state. In a ledger without them, the totals after the
-// warm-up are missing.
+// LaterFields visits fields 25 to 27 of a job's stored state. A ledger without these fields lacks the totals after the
+// warm-up.
 func (a *Accounting) LaterFields(c *wire.Coder) {
 	totals := a.measured
 	wire.Optional(c, 25, &totals)

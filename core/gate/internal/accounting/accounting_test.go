@@ -167,7 +167,7 @@ func TestEvictedWindowsAreNoted(t *testing.T) {
 	require.Equal(t, want, roletest.Facts[fact.WindowsEvicted](&b.seen))
 }
 
-func TestAResultHasWhatWasLateLostAndInNoWindow(t *testing.T) {
+func TestAResultCountsLateLostAndUnwindowedRequests(t *testing.T) {
 	b, now := newRig(t), start.Add(2*time.Second)
 	first := entry(1, -100)
 	first.Measures.Latency.Add(time.Second)
@@ -283,7 +283,7 @@ func TestASuccessorBeginsAfterWhatAWorkerThatBeganLateHasCounted(t *testing.T) {
 	require.Equal(t, 10+first.Delta.Planned(), plan.Before(from))
 }
 
-func TestCatchingUpNeverTakesTimeBack(t *testing.T) {
+func TestCatchUpNeverReducesTheElapsedTime(t *testing.T) {
 	now := start.Add(20 * time.Second)
 	for told, want := range map[time.Duration]time.Duration{5: 21, 20: 21, 30: 31} {
 		b := newRig(t)

@@ -13,8 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// opening records when and where in its plan an attempt was opened. The attempt cannot have started earlier, so this
-// bounds how many requests its worker may have sent if the worker is lost.
+// opening records when and where in its plan an attempt was opened. An attempt is one worker's run of its part of a
+// workflow, its shard. The attempt cannot have started earlier, so this bounds how many requests its worker may have
+// sent if the worker is lost.
 type opening struct {
 	stream stats.Stream
 	plan   load.Plan
@@ -100,8 +101,8 @@ func (a *Accounting) Open(stream stats.Stream, shard protocol.Shard, now stats.T
 	return nil
 }
 
-// Elapsed returns the plan of an opened attempt's shard, and how much of it has elapsed. A later attempt does not
-// restart it.
+// Elapsed returns the plan of an opened attempt's shard, and how much of it has elapsed. A later attempt continues the
+// plan, and does not restart it.
 func (a *Accounting) Elapsed(stream stats.Stream, now stats.Time) (load.Plan, time.Duration) {
 	o := a.openings.of(stream)
 	return o.plan, o.from + now.Sub(o.at)
@@ -126,7 +127,8 @@ func (a *Accounting) CatchUp(stream stats.Stream, now stats.Time, elapsed time.D
 	}
 }
 
-// Postpone moves the times at which attempts were opened by d, for those that were opened until a time.
+// Postpone adds d to the opening time of each attempt that was opened no later than until. No opening time moves past
+// now.
 func (a *Accounting) Postpone(until stats.Time, d time.Duration, now stats.Time) {
 	for i := range a.openings {
 		if o := &a.openings[i]; o.at <= until {
@@ -135,8 +137,8 @@ func (a *Accounting) Postpone(until stats.Time, d time.Duration, now stats.Time)
 	}
 }
 
-// ResumeAt is Elapsed for the successor of a closed attempt. A worker whose clock runs fast is ahead of the gate, so
-// the successor begins no earlier than after the last arrival which that worker has counted.
+// ResumeAt is like Elapsed, but for the successor of a closed attempt. A worker whose clock runs fast is ahead of the
+// gate, so the successor begins no earlier than after the last arrival which that worker has counted.
 func (a *Accounting) ResumeAt(stream stats.Stream, now stats.Time) (load.Plan, time.Duration) {
 	plan, elapsed := a.Elapsed(stream, now)
 	if plan.Closed {

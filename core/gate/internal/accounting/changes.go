@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Change sets the changes of a workflow's plan, for the attempts that are opened.
+// Change sets the changes of a workflow's plan, such as a new rate or a pause, in all attempts that are already opened.
 func (a *Accounting) Change(workflow string, changes []load.Change) {
 	for i := range a.openings {
 		if o := &a.openings[i]; o.stream.Workflow == workflow {

@@ -9,9 +9,8 @@ import (
 )
 
 // windowClock is the clock by which a job's workers number their windows. It equals the job's clock until another gate
-// continues the job. That gate estimates the time without a gate from its wall clock, which may be wrong, while running
-// workers keep their own time.
-// The job's own clock also falls behind while the gate's machine is suspended.
+// continues the job. That gate estimates the downtime from its wall clock, which may be wrong, while running workers
+// keep their own time. The job's own clock also falls behind while the gate's machine is suspended.
 type windowClock struct {
 	behind time.Duration // lag of the window clock behind the job's clock; the only stored field
 	state  clockState
@@ -36,8 +35,8 @@ func (a *Accounting) Resume(storedAt, now stats.Time) {
 	}
 }
 
-// minSuspension is how far a manager's time must be ahead of the gate that accepted the job, for the gate to conclude
-// that it was suspended and correct its window clock.
+// minSuspension applies to the gate that accepted the job. If a manager's time is this far ahead of the gate's time,
+// the gate concludes that it was suspended, and corrects its window clock.
 const minSuspension = 2 * time.Second
 
 // Synchronize corrects the window clock. sent is when a manager sent entries, by that clock, or 0 if the manager does
@@ -58,8 +57,8 @@ func (a *Accounting) Synchronize(sent, now stats.Time) {
 	c.state = confirmed
 }
 
-// Behind returns how far the clock of the job's workers is behind the job's own. known is false after a restart, until
-// a manager has reported.
+// Behind returns how far the clock of the job's workers is behind the job's own clock. known is false after a restart,
+// until a manager has reported.
 func (a *Accounting) Behind() (behind time.Duration, known bool) {
 	if a.clock.state == resumed {
 		return 0, false
@@ -67,7 +66,7 @@ func (a *Accounting) Behind() (behind time.Duration, known bool) {
 	return a.clock.behind, true
 }
 
-// BehindAtMost is like Behind, but has a value after a restart: all the time that seems to have passed without a gate.
+// BehindAtMost is like Behind, but also has a value right after a restart: the whole estimated downtime of the gate.
 func (a *Accounting) BehindAtMost() time.Duration { return a.clock.behind }
 
 // Reading converts a reading of the job's clock to the window clock, by which managers number windows.
@@ -93,7 +92,7 @@ func (a *Accounting) recordClock(e *stats.Entry, worker string) {
 	a.addOffset(offset)
 }
 
-// recordOwnClock records that this gate has continued the job at a wrong time, or was suspended.
+// recordOwnClock records that this gate's clock was wrong when it continued the job, or that the gate was suspended.
 // Call it when the job ends.
 func (a *Accounting) recordOwnClock() {
 	if a.clock.state == confirmed && a.clock.behind != 0 {
@@ -102,6 +101,6 @@ func (a *Accounting) recordOwnClock() {
 }
 
 func (a *Accounting) addOffset(o jobclock.Offset) {
-	a.offsets = append(slices.Clip(a.offsets), o) // earlier results still use the old slice
+	a.offsets = append(slices.Clip(a.offsets), o) // earlier results still use the previous slice
 	a.config.Log().Warn(o.String(), "job", a.job)
 }

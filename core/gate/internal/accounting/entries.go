@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Report is the entries of one job in one worker's report.
+// Report has the entries of one job in one worker's report. An entry is a numbered batch of measurements.
 type Report struct {
 	Source  stats.Source
 	Entries []stats.Entry
@@ -18,7 +18,7 @@ func (a *Accounting) Heard(datacenter string, now stats.Time) {
 	a.collector.Heard(datacenter, a.clock.at(now))
 }
 
-// Apply applies the entries that a datacenter has relayed, and returns the marks that answer them.
+// Apply counts the entries that a datacenter has relayed, and returns the marks that acknowledge them.
 func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (marks []protocol.Mark) {
 	fresh := true // no entry here was received before
 	var taken []*stats.Entry
@@ -41,7 +41,7 @@ func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (mark
 	}
 	if times, through := a.collector.Evicted(); times > evicted {
 		a.config.Note(fact.WindowsEvicted{Job: a.job, Count: times - evicted, Through: through})
-		a.due = false // PushClosed lists the job again if a closed window is left.
+		a.due = false // PushClosed sets due again if a closed window is left.
 	}
 	if a.measured != nil && len(taken) > 0 {
 		a.setMeasured(core.Publish(a.config.Observer, a.measured.With(taken)))
@@ -83,7 +83,7 @@ func (a *Accounting) noteReceipt(e *stats.Entry, r stats.Receipt) {
 	})
 }
 
-// markFor returns the mark that answers an entry.
+// markFor returns the mark that acknowledges an entry.
 func (a *Accounting) markFor(e *stats.Entry, source stats.Source, token uint64, r stats.Receipt) protocol.Mark {
 	mark := protocol.Mark{
 		Stream: e.Stream, Worker: source.Worker, Incarnation: source.Incarnation, Token: token,

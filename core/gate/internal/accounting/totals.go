@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// Totals are the counts that were applied so far. They are safe for concurrent use.
+// Totals are the counts of all entries that the gate has applied so far. They are safe for concurrent use.
 type Totals struct {
 	shared   stats.Shared
 	earlier  uint64                          // merges before the job was restored
@@ -72,7 +72,8 @@ func CountWorkflow(r *protocol.WorkflowResult, tallies []stats.Total) {
 	r.Causes = r.Causes.Explain(r.Totals)
 }
 
-// CountJob adds the accounting to a job's result and its workflows' results. plans are what its shards were to do.
+// CountJob adds the accounting to a job's result and its workflows' results. plans has the planned load of the job's
+// shards.
 func (a *Accounting) CountJob(r *protocol.JobResult, plans []stats.Plan) {
 	summary, tallies := a.collector.Books(), a.Tallies()
 	r.Books, r.Lateness = stats.Reconcile(&summary, plans), summary.Lateness

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// followUsers records how far the users of an attempt have come, as an applied entry reports.
+// followUsers records the progress of an attempt's simulated users, as an applied entry reports it.
 func (a *Accounting) followUsers(e *stats.Entry) {
 	i, found := a.openings.search(e.Stream)
 	if !found || !a.openings[i].plan.Closed {
@@ -25,9 +25,10 @@ func (a *Accounting) followUsers(e *stats.Entry) {
 	o.followed.LongestStall = max(o.followed.LongestStall, f.LongestStall)
 }
 
-// PlanUsers sets the user time of a shard with a plan, given its last attempt. That is attempt 0 if none was opened.
-// Time is lost from the last entry of a closed attempt until its successor begins. A first attempt loses none by a late
-// start, because the plan begins with it.
+// PlanUsers fills in p with a shard's user time, the sum of the times for which its users run: how much was planned,
+// lost and stalled. last is the shard's last attempt, or attempt 0 if none was opened. Time is lost from the last entry
+// of a closed attempt until its successor begins. A first attempt loses no time by a late start, because the plan
+// begins with it.
 func (a *Accounting) PlanUsers(p *stats.Plan, plan load.Plan, last stats.Stream) {
 	if !plan.Uncounted() {
 		return
@@ -45,7 +46,7 @@ func (a *Accounting) PlanUsers(p *stats.Plan, plan load.Plan, last stats.Stream)
 		p.UserTimeStalled += min(o.followed.Stalled, p.UserTime)
 		p.LongestStall = max(p.LongestStall, o.followed.LongestStall)
 		began := max(o.from, o.began)
-		isKnown := o.followed.Reached > 0 || account.Last == 0 // ledgers of early releases lack it
+		isKnown := o.followed.Reached > 0 || account.Last == 0 // ledgers of early releases lack Reached
 		if account.Closed && !account.Final && isKnown {
 			p.UserTimeLost += usertime.Between(plan, max(began, o.followed.Reached), resumed)
 		}
@@ -53,8 +54,9 @@ func (a *Accounting) PlanUsers(p *stats.Plan, plan load.Plan, last stats.Stream)
 	}
 }
 
-// resumeUsers returns the plan for the successor of a closed attempt with users. Users with a number of iterations can
-// continue only if their worker has said how many each has started. Otherwise some iterations would be run twice.
+// resumeUsers returns the plan for the successor of a closed attempt with users. Users with a fixed number of
+// iterations can continue only if their worker has reported how many iterations each user has started. Otherwise some
+// iterations would be run twice.
 func (a *Accounting) resumeUsers(stream stats.Stream, elapsed time.Duration) (load.Plan, time.Duration) {
 	o, account := a.openings.of(stream), a.Of(stream)
 	plan := o.plan

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Never is a time that does not come.
+// Never is later than any real time.
 const Never = stats.Time(math.MaxInt64)
 
 // MinInterval is the minimum of Config.PushInterval.
@@ -22,8 +22,9 @@ const MinInterval = 10 * time.Millisecond
 // Status returns the status that is pushed with windows.
 type Status func() *protocol.JobStatus
 
-// PushClosed pushes the closed windows if that is due at a backpressure level, and returns when to call it again unless
-// the level changes or entries arrive. An error means that a window was pushed without its quantiles.
+// PushClosed pushes the closed windows to clients if a push is due at the given backpressure level. It returns when to
+// call it again, unless the level changes or entries arrive first. An error means that a window was pushed without its
+// quantiles.
 func (a *Accounting) PushClosed(now stats.Time, level backpressure.Level, status Status) (next stats.Time, err error) {
 	next = Never
 	if a.collector.HasPending(a.clock.at(now)) {
@@ -63,7 +64,7 @@ func (a *Accounting) Flush(now stats.Time, status Status) error {
 	return a.pushWindows(taken, "flush", now, status)
 }
 
-// pushWindows logs windows in one push, or in several if one would exceed Config.PushBytes.
+// pushWindows adds windows to the push log in one push, or in several if a single push would exceed Config.PushBytes.
 func (a *Accounting) pushWindows(taken []*stats.Window, taker string, now stats.Time, status Status) (err error) {
 	if len(taken) == 0 {
 		return nil
@@ -91,7 +92,7 @@ func (a *Accounting) pushWindows(taken []*stats.Window, taker string, now stats.
 	return err
 }
 
-// Push logs a push under the next number.
+// Push adds a push to the push log, under the next number.
 func (a *Accounting) Push(push protocol.Push) {
 	push.Job = a.job
 	encoded := a.Pushes.Add(&push)

@@ -1,8 +1,8 @@
 // Package digest identifies messages by a hash of their encoding.
 //
-// The encoding of package wire is canonical, so equal messages have equal digests in every process. Digests of
-// submissions are stored in ledgers, and those of results decide conflicts, so the hash is FNV-1a in every version. It
-// does not withstand somebody who looks for a collision.
+// The encoding of package wire is canonical, so equal messages have equal digests in every process. The digests of
+// submissions are stored in ledgers, and the digests of results decide conflicts, so the hash must stay FNV-1a in every
+// version. It is not collision resistant against an attacker.
 package digest
 
 import (

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// maxAdoption is the maximum size of the shares in one adoption request, in bytes; every single share fits.
+// maxAdoption is the maximum size of the shares in one adoption request, in bytes; every single share fits. A share is
+// a workflow's part in one datacenter.
 const maxAdoption = core.DefaultMessageLimit / 2
 
 // apply sends the job's state in a datacenter to the new manager, which owns the shares from here on. Shares with a
@@ -43,8 +44,8 @@ func (e ManagerReplaced) apply(j *Job) {
 	j.promise(call)
 }
 
-// splitAdoption distributes the shares of a job over as many requests as they need: at least one share each, and more
-// while they have at most limit bytes.
+// splitAdoption distributes the shares of a job over as many requests as they need. Each request has at least one
+// share, and more as long as its size stays within limit bytes.
 func splitAdoption(adopt protocol.Adopt, limit int) (parts []*protocol.Adopt) {
 	shares, size := adopt.Shares, 0
 	adopt.Shares = nil
@@ -90,7 +91,7 @@ func attemptOf(a stats.Account) protocol.Attempt {
 func (j *Job) readClock(datacenter string) jobclock.Reading {
 	clock := j.now.Clock
 	if _, known := j.accounting.Behind(); !known {
-		clock = clock.Add(-j.skew) // as the deadline does
+		clock = clock.Add(-j.skew) // the deadline has the same correction
 	}
 	return j.accounting.Reading(clock.Read(j.now.Managers[datacenter].Arrival))
 }

@@ -13,7 +13,7 @@ import (
 
 // ending is the state in which a job that is being stopped will end. Results that arrive until then do not change it.
 type ending struct {
-	state  protocol.JobState // CANCELLED or FAILED; none if the job was never stopped
+	state  protocol.JobState // CANCELLED or FAILED; zero if the job was never stopped
 	reason string
 	until  stats.Time // when the wait for measurements ends
 }
@@ -88,7 +88,7 @@ func (j *Job) endSoon(state protocol.JobState, reason string, wait time.Duration
 
 // stopUnstored stops the load of a job that has ended, or is being stopped, while the ledger cannot be written: a full
 // disk must not keep a target under load. Each new manager gets the stop, too. If the gate is restarted before it can
-// write, it learns of the cancel from a datacenter: see takeEarlierCancel.
+// write, it learns of the cancellation from a datacenter: see takeEarlierCancel.
 func (j *Job) stopUnstored() {
 	if j.now.Failure == nil || j.stage < Stopping || j.keptSince != 0 {
 		return
@@ -112,7 +112,7 @@ func (j *Job) stopUnstored() {
 
 // attendance measures how long no client has followed a job.
 type attendance struct {
-	limit     time.Duration // after which the job is cancelled; 0: never
+	limit     time.Duration // the job is cancelled after this time without a client; 0: never
 	checkedAt stats.Time
 	absent    time.Duration
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// maxChanges bounds the changes of all workflows together, which every push of a status carries.
+// maxChanges bounds the number of load changes of all workflows together, because every push of a status carries them
+// all.
 const maxChanges = 1024
 
 func (e Change) apply(j *Job) {
@@ -38,7 +39,7 @@ func (j *Job) madeBy(key uint64) (made []protocol.WorkflowChange, accepted bool)
 	return made, len(made) > 0 || slices.Contains(j.pause.keys, key)
 }
 
-// change changes the plans of all workflows that a request is about, or of none.
+// change changes the plans of all workflows that a request names. If one plan cannot be changed, it changes no plan.
 func (j *Job) change(e Change) (*protocol.Changed, error) {
 	if _, known := j.accounting.Behind(); !known && j.stage == Active && j.isRunning() {
 		return nil, rpc.Errorf(rpc.Busy, "no worker of job %s has reported to this gate yet", j.id)
@@ -55,7 +56,7 @@ func (j *Job) change(e Change) (*protocol.Changed, error) {
 		}
 		made = append(made, protocol.WorkflowChange{Workflow: w.spec.Name, Change: c, Key: e.Key})
 	}
-	changes := slices.Concat(j.changes, made) // earlier views still use the old slice
+	changes := slices.Concat(j.changes, made) // earlier views still use the previous slice
 	if max(len(changes), len(j.pause.keys)+1) > maxChanges {
 		return nil, rpc.Errorf(rpc.Conflict, "the workflows of job %s were changed %d times, and %d is the maximum",
 			j.id, len(j.changes), maxChanges)
@@ -91,7 +92,7 @@ func (j *Job) toChange(in *protocol.Change) (chosen []*workflow, err error) {
 	}
 	var names []string
 	for _, w := range j.all() {
-		if named == nil && in.Action == load.Pause && j.workerWithoutRest(w) != "" {
+		if named == nil && in.Action == load.Pause && j.workerEndingBeforeChange(w) != "" {
 			continue // this workflow is about to end, and must not make the pause of the others fail
 		}
 		if j.hasLoadLeft(w) && (named == nil || w.sharesLoad(named)) {
@@ -121,7 +122,7 @@ func (j *Job) toChange(in *protocol.Change) (chosen []*workflow, err error) {
 	return chosen, nil
 }
 
-// hasLoadLeft reports whether a workflow runs, and still does when a change takes effect.
+// hasLoadLeft reports whether a workflow is running, and will still be running when a change takes effect.
 func (j *Job) hasLoadLeft(w *workflow) bool {
 	return w.isOpened() && w.phase != phaseDecided && j.changeAt(w) < w.spec.Plan.Duration
 }
@@ -136,8 +137,8 @@ func (j *Job) changeAt(w *workflow) time.Duration {
 	return max(at, 0)
 }
 
-// workerWithoutRest returns a worker that ends its part of a workflow before a change would take effect, or "".
-func (j *Job) workerWithoutRest(w *workflow) string {
+// workerEndingBeforeChange returns a worker that ends its part of a workflow before a change would take effect, or "".
+func (j *Job) workerEndingBeforeChange(w *workflow) string {
 	for _, x := range w.all() {
 		for stream := range x.streams {
 			if plan, _ := j.accounting.Elapsed(stream, j.now.Time); !plan.Closed && !plan.HasRest(j.changeAt(w)) {
@@ -171,7 +172,7 @@ func (j *Job) checkChange(w *workflow, c load.Change) error {
 	if err := jobspec.CheckRows(plan, w.shares[0].spec.Target.Iteration); err != nil {
 		return err
 	}
-	if worker := j.workerWithoutRest(w); worker != "" {
+	if worker := j.workerEndingBeforeChange(w); worker != "" {
 		return fmt.Errorf("worker %s has no request of it left to send, and ends its part", worker)
 	}
 	return nil
@@ -189,7 +190,7 @@ func (j *Job) linkChanges() {
 	}
 }
 
-// withChanges returns a copy of an outline, with these changes.
+// withChanges returns a copy of an outline, a specification without its requests, with the given changes.
 func withChanges(outline *protocol.JobSpec, changes []protocol.WorkflowChange) *protocol.JobSpec {
 	spec := *outline
 	spec.Workflows = slices.Clone(spec.Workflows)

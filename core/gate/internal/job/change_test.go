@@ -20,7 +20,7 @@ var (
 	faster = protocol.Change{Rate: load.PerSecond(20)}
 )
 
-// longer makes the plan one of 10/s for 40 s.
+// longer changes the plan to 10 requests a second for 40 s.
 func longer(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 40 * time.Second }
 
 func changeEvent(in protocol.Change, key uint64) Change {
@@ -131,7 +131,7 @@ func TestWhatCannotBeChangedIsRefused(t *testing.T) {
 	require.False(t, b.Changed())
 }
 
-func TestAWorkflowWithoutRequestsLeftKeepsNoOtherFromItsPause(t *testing.T) {
+func TestAWorkflowWithoutRequestsLeftDoesNotBlockThePauseOfOthers(t *testing.T) {
 	b := accepted(t, func(p *Plan) {
 		longer(p)
 		rare := p.Spec.Workflows[0]
@@ -148,7 +148,7 @@ func TestAWorkflowWithoutRequestsLeftKeepsNoOtherFromItsPause(t *testing.T) {
 	require.Empty(t, protocol.ChangesOf(b.status().Changes, "rare"))
 }
 
-// The plan has 100 arrivals until its pause, and 200 until then without it.
+// With the pause, the plan has 100 arrivals. A worker that has missed the pause may have sent 200 by now.
 func TestAWorkerThatHasNotConfirmedAPauseMayHaveContinued(t *testing.T) {
 	for _, c := range []struct {
 		followed       stats.Followed
@@ -156,7 +156,7 @@ func TestAWorkerThatHasNotConfirmedAPauseMayHaveContinued(t *testing.T) {
 	}{
 		{stats.Followed{}, 100, 199},
 		{stats.Followed{Changes: 1, From: 91}, 0, 99},
-		{stats.Followed{Changes: 1, From: 130}, 30, 129}, // it has learned of it late
+		{stats.Followed{Changes: 1, From: 130}, 30, 129}, // the worker has learned of the pause late
 	} {
 		b := running(t, longer)
 		b.wait(9 * time.Second)
@@ -178,7 +178,7 @@ func TestAWorkerThatHasNotConfirmedAPauseMayHaveContinued(t *testing.T) {
 	}
 }
 
-func TestWhatAWorkerNeverLearnedOfWasNotRun(t *testing.T) {
+func TestLoadOfAChangeThatAWorkerNeverReceivedCountsAsNotRun(t *testing.T) {
 	b := running(t, longer)
 	require.NoError(t, b.set(faster))
 	b.settle(b.entry(true))

@@ -30,13 +30,15 @@ func (j *Job) synchronize(e Entries) {
 	}
 }
 
-// A new manager may adopt a job with a deadline from before the correction of its skew, at any time while the adoption
-// is on its way. So a gate repeats the corrected deadline for a while.
+// An adoption request that is still in transit may give a new manager a deadline from before the skew was corrected. So
+// a gate resends the corrected deadline every remindEvery, until remindFor after the restore.
 const remindEvery, remindFor = 5 * time.Second, time.Minute
 
-// correctSkew makes the deadline go by the workers' clock. behind is the new estimate for that clock, and corrects what
-// has begun until a time. An estimate is too high by the delay of its relay, which was sent after the job was restored.
-// So a higher one counts only if that cannot explain it.
+// correctSkew makes the deadline follow the workers' clock. behind is the new estimate of how far that clock is behind
+// the job's clock. The correction applies to the countdown and to the attempts that began no later than until.
+//
+// An estimate is too high by the transit time of the message that it comes from, which is at most the time since the
+// job was restored. So a higher estimate counts only if the transit time cannot explain the increase.
 func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
 	change := behind - j.skew
 	certain := change - j.now.Time.Sub(j.restoredAt) - jobclock.MaxReadingError
@@ -44,16 +46,18 @@ func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
 		return
 	}
 	j.skew = behind
-	j.lag = max(j.lag, min(-behind, j.now.Wall.Sub(j.now.Time))) // Either of these two clocks alone may be wrong.
+	// Use the smaller of two estimates, the workers' and the wall clock's: either may be wrong.
+	j.lag = max(j.lag, min(-behind, j.now.Wall.Sub(j.now.Time)))
 	if d := &j.countdown; d.runs && d.since <= until {
 		d.since = min(d.since.Add(change), j.now.Time)
 	}
-	if certain > 0 { // A successor may skip load, but must repeat none. For a clock that lags, see catchUp.
+	if certain > 0 { // A successor may skip load, but must never repeat load. For a clock that lags, see catchUp.
 		j.accounting.Postpone(until, certain, j.now.Time)
 	}
 }
 
-// unconfirmedTime returns how much time a restored job knows only from the wall clock of its gate.
+// unconfirmedTime returns how much of a restored job's elapsed time is only an estimate from the wall clock of its
+// gate, which no worker has confirmed.
 func (j *Job) unconfirmedTime() time.Duration {
 	if _, known := j.accounting.Behind(); known {
 		return 0
@@ -62,7 +66,8 @@ func (j *Job) unconfirmedTime() time.Duration {
 }
 
 // loadEndedBy returns until when the load of a workflow that ends now counts toward the deadline. If the gate has all
-// its entries, and none has come since the restart, then that load had ended before the time without a gate.
+// of the workflow's entries, and no entry has arrived since the restart, then the load had ended before the gate's
+// downtime.
 func (j *Job) loadEndedBy(w *workflow) stats.Time {
 	for _, x := range w.all() {
 		for stream := range x.streams {
@@ -89,8 +94,8 @@ func (j *Job) planStart(w *workflow) stats.Time {
 // maxClockWait is how long a restored job waits for the time of its workers, if its deadline seems to have passed.
 const maxClockWait = 20 * time.Second
 
-// awaitsClockUntil returns until when the deadline of a restored job cannot pass, or 0. The gate knows the time in
-// which no gate ran only from its wall clock, which may be wrong, until a manager relays entries.
+// awaitsClockUntil returns until when the deadline of a restored job cannot pass, or 0. Until a manager relays entries,
+// the gate knows the length of its downtime only from its wall clock, which may be wrong.
 func (j *Job) awaitsClockUntil() stats.Time {
 	if j.restoredAt == 0 || j.stage != Active || !j.countdown.runs {
 		return 0

@@ -19,8 +19,8 @@ type extensions struct {
 	applied uint64 // arrivals that were accounted for at the last extension
 }
 
-// countdown measures how much of a job's deadline has passed: the time in which its load ran. It stands still while all
-// that is left of the job waits in the queue, because others decide how long that takes; see countsDown.
+// countdown measures how much of a job's deadline has passed: the time in which its load ran. It is paused while all
+// remaining workflows of the job wait in the queue, because other jobs determine how long that takes; see countsDown.
 type countdown struct {
 	passed time.Duration // time counted before the countdown was last started
 	runs   bool
@@ -58,7 +58,7 @@ func (j *Job) left() time.Duration {
 // age returns how long ago the job was accepted.
 func (j *Job) age(at stats.Time) time.Duration { return at.Sub(j.acceptedAt) + j.lag }
 
-// waited returns how long the job has waited in the queue until a time, in all.
+// waited returns the total time that the job has waited in the queue until at.
 func (j *Job) waited(at stats.Time) time.Duration {
 	return max(min(at.Sub(j.acceptedAt)-j.skew-j.countdown.at(at), j.age(at)), 0)
 }
@@ -68,8 +68,8 @@ func (j *Job) waited(at stats.Time) time.Duration {
 const maxMissingWait = 5 * time.Minute
 
 // maxWait returns how long the job may wait in the queue, and from when on that counts. The time in which its load ran
-// is left out. So is the time without a gate of a job that has started, until its workers confirm that time: they send
-// nothing between two workflows, and the gate's wall clock may be wrong.
+// is left out. For a job that has started, the gate's downtime is left out too, until the workers confirm its length:
+// workers send nothing between two workflows, and the gate's wall clock may be wrong.
 func (j *Job) maxWait() (from stats.Time, d time.Duration) {
 	if j.missingSince != 0 && j.spec.QueueWait == 0 {
 		return j.missingSince, min(j.spec.Deadline, maxMissingWait)
@@ -78,8 +78,8 @@ func (j *Job) maxWait() (from stats.Time, d time.Duration) {
 	return from, cmp.Or(j.spec.QueueWait, j.config.QueueWait)
 }
 
-// expires returns when time is up for the job: at its deadline or, if all that is left of it waits in the queue, at the
-// end of its longest wait.
+// expires returns when time is up for the job: at its deadline or, if all its remaining workflows wait in the queue, at
+// the end of its maximum wait.
 func (j *Job) expires() stats.Time {
 	if j.countdown.runs || j.left() <= 0 {
 		return max(j.now.Time.Add(j.left()), j.awaitsClockUntil())
@@ -98,7 +98,7 @@ func (j *Job) timeIsUp() string {
 	return fmt.Sprintf("given up after %v in the queue", d)
 }
 
-// checkTime lets no workflow start any more once time is up.
+// checkTime prevents further workflows from starting once time is up.
 func (j *Job) checkTime() {
 	if j.stage == Active && j.now.Time >= j.expires() {
 		j.enter(Overdue)
@@ -107,14 +107,15 @@ func (j *Job) checkTime() {
 
 // resultsUntil returns when a job whose load was running stops waiting for results: when its time is up, but at least
 // ResultWait after this gate restored it, so that datacenters can deliver what they have. Outages of the ledger are
-// added: during an outage workers get no marks, and hold entries back.
+// added: during an outage workers get no acknowledgements, and withhold their newer measurements.
 func (j *Job) resultsUntil() stats.Time {
 	return max(j.expires(), j.restoredAt.Add(j.spec.ResultWait)).Add(j.now.Outage)
 }
 
-// giveUpAt returns when a workflow is decided with the results that have arrived: ResultWait after the first
-// datacenter ended it, but not before ResultWait after the end of its plan. A datacenter that lost its workers ends
-// early, while the others still have load to send. Nothing could arrive before a restarted gate was back.
+// giveUpAt returns when a workflow is decided with the results that have arrived: ResultWait after the first datacenter
+// ended it, but not before ResultWait after the end of its plan. That is because a datacenter that lost its workers
+// ends early, while other datacenters still have load to send. The wait also starts again at a restart of the gate,
+// because no result could arrive while the gate was down.
 func (j *Job) giveUpAt(w *workflow) stats.Time {
 	if w.phase != phaseCompleting {
 		if w.isOpened() {
@@ -180,8 +181,8 @@ func (j *Job) nextDecision() stats.Time {
 	return next
 }
 
-// extendAt returns when to check whether the deadline is extended: early enough for workers to learn of it before
-// their own deadline.
+// extendAt returns when to check whether the deadline is extended: early enough for workers to learn of an extension
+// before their own deadline.
 func (j *Job) extendAt() (at stats.Time, may bool) {
 	return j.now.Time.Add(j.left() - 2*j.config.Heartbeat), j.extended.granted < j.spec.Extensions && j.isRunning()
 }
@@ -210,17 +211,17 @@ func (j *Job) canShowProgress() bool {
 }
 
 // maxDeadlineLag is how much earlier a manager's deadline may be than the gate's; for a short deadline, the bound is a
-// hundredth of it. An ordinary dispatch causes about this lag, and a call to correct it would delay the load.
+// hundredth of the deadline. An ordinary dispatch causes about this lag, and a call to correct it would delay the load.
 const maxDeadlineLag = 50 * time.Millisecond
 
-// hasWaited reports whether the job has waited for so long, in the queue or for the split of another datacenter, that
-// managers must get its deadline again: they count from their dispatch.
+// hasWaited reports whether the job has waited for so long, in the queue or for another datacenter to assign workers,
+// that managers must get its deadline again. Managers count the deadline from the time of their dispatch.
 func (j *Job) hasWaited() bool {
 	return j.waited(j.now.Time) > min(maxDeadlineLag, j.spec.Deadline/100)
 }
 
-// remindManagers resends the deadline of a queued job to the managers that already have a part of it. The deadline
-// stands still in the queue, but the managers keep counting, and would give the job up.
+// remindManagers resends the deadline of a queued job to the managers that already have a part of it. The gate's
+// countdown is paused in the queue, but the managers keep counting, and would give the job up.
 func (j *Job) remindManagers() {
 	if !j.countdown.runs && j.now.Time.Sub(j.remindedAt) > j.left()/2 {
 		j.remindedAt = j.now.Time
@@ -245,8 +246,9 @@ type progressMark struct {
 	at  stats.Time
 }
 
-// isStuck reports whether a running workflow has load due but made no progress for too long. Progress is arrivals that
-// came due at their workers or ended. Workers report none at REJECT, or while they wait for the ledger.
+// isStuck reports whether a running workflow has load due but made no progress for too long. Progress means that
+// arrivals came due at their workers, or ended. Workers report no progress at the backpressure level REJECT, or while
+// they wait for the ledger.
 func (j *Job) isStuck(w *workflow) bool {
 	sum := uint64(0)
 	for _, x := range w.all() {
@@ -261,13 +263,14 @@ func (j *Job) isStuck(w *workflow) bool {
 	return j.mayBeStuck(w, j.now.Time) && j.now.Time >= j.stuckAt(w)
 }
 
-// mayBeStuck reports whether stuckAt can be a given time or earlier. It does not evaluate the plan, which is slow.
+// mayBeStuck is a cheap check whether stuckAt could be the given time or earlier. It does not evaluate the plan, which
+// is slow.
 func (j *Job) mayBeStuck(w *workflow, at stats.Time) bool {
 	return at.Sub(w.progress.at) >= j.spec.Stuck
 }
 
-// stuckAt returns when a workflow counts as stuck if there is no progress before: the job's Stuck, and the timeout
-// of one request, after its next arrival was due.
+// stuckAt returns when a workflow counts as stuck unless it makes progress before: the time at which its next arrival
+// was due, plus the job's setting Stuck, plus the timeout of one request.
 func (j *Job) stuckAt(w *workflow) stats.Time {
 	began := j.planStart(w)
 	plan, since := &w.spec.Plan, max(w.progress.at, began)

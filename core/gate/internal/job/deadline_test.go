@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// In one datacenter the last iterations may have failed at once, while they go on in the others.
+// In one datacenter the last iterations may have failed at once, while they continue in the other datacenters.
 func TestResultsAreWaitedForUntilTheLastIterationsCanHaveEnded(t *testing.T) {
 	j := &Job{spec: &protocol.JobSpec{Deadline: time.Hour, ResultWait: 30 * time.Second}}
 	j.accounting = &accounting.Accounting{}
@@ -27,9 +27,9 @@ func TestResultsAreWaitedForUntilTheLastIterationsCanHaveEnded(t *testing.T) {
 	require.Equal(t, stats.Time(630*time.Second), j.giveUpAt(w), "no result could arrive while there was no gate")
 }
 
-// While nothing arrives, a job rarely checks progress. How long a workflow may go without it counts from the end of
-// REJECT, not from the last check before that.
-func TestProgressIsWithheldUntilRejectFalls(t *testing.T) {
+// While nothing arrives, a job rarely checks progress. The time without progress must count from the end of the
+// backpressure level REJECT, not from the last check before that.
+func TestTheStuckTimeoutCountsFromTheEndOfReject(t *testing.T) {
 	b := running(t, func(p *Plan) { p.Spec.Stuck, p.Spec.Deadline = time.Minute, time.Hour })
 	b.world.Level = backpressure.Reject
 	b.settle()

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// decide aggregates the workflows that can be decided now, and ends the job with the last of them.
+// decide ends the workflows whose outcome can be decided now, and aggregates their results. It ends the job when its
+// last workflow has ended.
 func (j *Job) decide() (changed bool) {
 	j.refreshWhole()
 	j.checkTime()
@@ -70,8 +71,9 @@ func (j *Job) decideWorkflow(w *workflow) (decided bool) {
 	return true
 }
 
-// isGivenUp reports whether a share may still send load, although its workflow is decided and the job continues.
-// Otherwise the end of the job stops the load.
+// isGivenUp reports whether a share, a workflow's part in one datacenter, may still send load although its workflow is
+// decided and the job continues. That load needs its own stop. If the job does not continue, the end of the job stops
+// the load.
 func (j *Job) isGivenUp(x *share) bool {
 	w, _ := j.shareOf(x.spec.Name, x.datacenter)
 	return w.phase == phaseDecided && x.isAwaited() && j.stage == Active && j.hasUndecided()
@@ -123,14 +125,14 @@ func (j *Job) end() {
 	j.effects.Ended = true
 }
 
-// dropRequests frees the request definitions in the job's shares, which an ended job no longer needs.
+// dropRequests frees the request definitions in the job's shares, which an ended job does not need.
 func (j *Job) dropRequests() {
 	for _, x := range j.shares {
 		x.spec.Target = load.Target{}
 	}
 }
 
-// sendEnd has the managers of some shares stop the load of the job.
+// sendEnd stops the job's load at the manager of each share x for which to(x) is true.
 func (j *Job) sendEnd(state protocol.JobState, to func(*share) bool) {
 	for _, datacenter := range j.datacenters(to) {
 		j.promise(Call{Name: "end", Datacenter: datacenter, Requests: []Message{j.endRequest(state)}})

@@ -14,7 +14,7 @@ type Effects struct {
 	Promise
 	Urgent     bool       // the state is to be stored now, not at the next interval
 	Refusal    error      // the response to the event while the ledger cannot be written
-	Starts     []*Start   // starts to add to the queue
+	Starts     []*Start   // groups of workflows to add to the queue
 	DropStarts bool       // remove all of the job's starts from the queue
 	Stops      []Call     // calls that stop the job's load while the ledger cannot be written
 	Wake       stats.Time // when the next Tick is due; set by a Tick
@@ -32,7 +32,8 @@ type Promise struct {
 	Ended bool
 }
 
-// Call is a series of requests to a datacenter's manager. Each is retried until it gets a response; then the next.
+// Call is a series of requests to a datacenter's manager. Each request is retried until it gets a response, and only
+// then is the next request sent.
 type Call struct {
 	Name       string // part of the name of the task that sends the requests
 	Datacenter string
@@ -40,15 +41,15 @@ type Call struct {
 	Adopter    uint64 // incarnation of the manager that adopts the job by these requests, or 0
 }
 
-// Message is a request or an answer, which may be sent long after the step that has made it.
+// Message is a request or a response, which may be sent long after the step that has made it.
 type Message struct {
 	Method string // set only in a request
 	Body   wire.Message
 	Made   stats.Time // the time from which the durations in Body count; 0: they need no adjustment
 }
 
-// At returns the message with its durations adjusted for sending at now. If stopped is true, an adoption or an opening
-// also says that the job has ended.
+// At returns the message with its durations adjusted for sending at now. If stopped is true, a protocol.Adopt or
+// protocol.Open also says that the job has ended.
 func (m Message) At(now stats.Time, stopped bool) wire.Message {
 	if m.Made == 0 {
 		return m.Body
@@ -88,7 +89,7 @@ func (m Message) At(now stats.Time, stopped bool) wire.Message {
 	return m.Body
 }
 
-// answer promises the answer to the step's event: err, or else body.
+// answer promises the response to the step's event: err, or else body.
 func (j *Job) answer(body wire.Message, err error) {
 	j.effects.Answer, j.effects.Err, j.effects.Urgent = Message{Body: body, Made: j.now.Time}, err, true
 }

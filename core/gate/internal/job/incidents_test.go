@@ -59,7 +59,7 @@ func (b *rig) complete(provided ...load.Value) {
 
 type counts = map[string]uint64
 
-// incidents are things that go wrong while a job runs, with all that the log and the counters show of them.
+// incidents are things that go wrong while a job runs, each with the log records and counters that it must cause.
 var incidents = []struct {
 	name   string
 	change func(*Plan)

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Token is the fencing token of every job. It never rises: the ledger fences gates, and terms fence managers.
+// Token is the fencing token of every job. It never needs to rise: the ledger fences off deposed gates, and term
+// numbers fence off deposed managers.
 const Token = 1
 
 // Config is what a job knows of its gate. Its durations come from gate.Config.
@@ -22,7 +23,7 @@ type Config struct {
 	accounting.Config
 	Counters             *Counters
 	Boot                 uint64
-	Owner                *stops.Owner // of the job
+	Owner                *stops.Owner // the owner of the job
 	Ledger, SharedLedger bool
 
 	Heartbeat, QueueWait, CancelWait, Retention, PushTimeout, Lease time.Duration
@@ -36,17 +37,17 @@ type Counters struct {
 	Ended [protocol.JobPartial + 1]atomic.Uint64 // jobs, by their last state
 }
 
-// Plan is what does not change of a job. The ledger has it in a record of its own.
+// Plan is the immutable part of a job. The ledger has it in a record of its own.
 type Plan struct {
 	Key        string
-	Digest     uint64           // of the submission
+	Digest     uint64           // the hash of the submission
 	Spec       protocol.JobSpec // with every default filled in
 	Order      uint64           // the job's position in the order of acceptance
 	AcceptedAt stats.Time
 	Unattended time.Duration // time without a client after which the job is cancelled; 0: never
-	Owner      string        // the client by its certificate; empty without one
-	Edition    uint32        // the edition that a gate needs to continue the job
-	Team       string        // of the owner at acceptance, by the gate's policy; empty without a policy
+	Owner      string        // the client's name in its certificate; empty without certificates
+	Edition    uint32        // the version of the job format that a gate must understand to continue the job
+	Team       string        // the owner's team at acceptance, by the gate's policy; empty without a policy
 }
 
 // Fields implements wire.Message.
@@ -64,7 +65,7 @@ func (p *Plan) Fields(c *wire.Coder) {
 
 // Job is one accepted job. Its encoding, with its plan and its pushes, is all that another gate needs to continue it.
 type Job struct {
-	// What is stored.
+	// These fields are stored in the ledger.
 	state                 protocol.JobState
 	message               string
 	degraded              []string
@@ -74,7 +75,7 @@ type Job struct {
 	extended              extensions
 	ending                ending
 	endedAt               stats.Time
-	revision              uint64 // of the result
+	revision              uint64 // the revision of the result
 	recounted             bool   // a closed attempt's worker has reported its counts since the last revision
 	duplicates, conflicts uint64 // numbers of duplicate and of conflicting results from datacenters
 	accounting            *accounting.Accounting
@@ -83,23 +84,23 @@ type Job struct {
 	history               history
 
 	pause jobPause
-	skew  time.Duration // how far the job's clock is ahead of the workers', as far as the deadline allows for that
+	skew  time.Duration // how far the job's clock is ahead of the workers' clock, as last applied to the deadline
 	lag   time.Duration // how much of the job's age its clock has missed, as during a suspension; never negative
 
-	// What follows from the plan.
+	// These fields are derived from the plan.
 	id         string
 	spec       *protocol.JobSpec // see outline
 	acceptedAt stats.Time
 	config     Config
 
-	// What only this gate knows.
+	// These fields are not stored: only this gate knows them.
 	stage        Stage
 	restoredAt   stats.Time        // when this gate restored the job; 0 if the job was submitted here
 	missingSince stats.Time        // since when the job waits for an absent or too small datacenter; else 0
 	remindedAt   stats.Time        // when the deadline was last resent to its managers
-	keptSince    stats.Time        // when it was first Kept
-	storedAt     stats.Time        // when it last became Kept
-	withheld     bool              // the level was REJECT since the last Tick began
+	keptSince    stats.Time        // when the job first reached the stage Kept
+	storedAt     stats.Time        // when the job last reached the stage Kept
+	withheld     bool              // the backpressure level was REJECT since the last Tick began
 	stoppedBy    map[string]uint64 // by datacenter: the manager that was sent one of Effects.Stops
 	unqueued     []int             // workflows whose start a restored job has not queued again yet
 	attendance   attendance
@@ -157,8 +158,8 @@ func New(id string, plan *Plan, config Config, now stats.Time) (j *Job, err erro
 	return j, j.link(&plan.Spec)
 }
 
-// link gives workflows and shares what follows from the specification. A workflow is split equally over the
-// datacenters.
+// link fills in the fields of workflows and shares that are derived from the specification. A share is a workflow's
+// part in one datacenter; a workflow is split equally over the datacenters.
 func (j *Job) link(spec *protocol.JobSpec) error {
 	if len(j.workflows) != len(spec.Workflows) {
 		return fmt.Errorf("%w: %d workflows, expected %d", stats.ErrInvalid, len(j.workflows), len(spec.Workflows))
@@ -180,8 +181,8 @@ func (j *Job) link(spec *protocol.JobSpec) error {
 	return nil
 }
 
-// outline returns a copy of a specification without its request definitions. Only the job's shares keep these, until
-// the job ends. An outline is replaced, but never changed, so any task may read it.
+// outline returns a copy of a specification without its request definitions. Only the job's shares keep the
+// definitions, until the job ends. An outline is replaced, but never changed, so any task may read it.
 func outline(spec protocol.JobSpec) *protocol.JobSpec {
 	spec.Workflows = slices.Clone(spec.Workflows)
 	for i := range spec.Workflows {

@@ -23,7 +23,7 @@ var stageNames = []string{"Active", "Overdue", "Stopping", "Ended", "Kept", "Exp
 // inStage returns a job in a stage, whose one attempt is open and whose datacenter has sent no result.
 func inStage(t *testing.T, stage Stage) *rig {
 	b := running(t, nil)
-	b.world.Outage = 10 * time.Second // so long it waits for results after its deadline
+	b.world.Outage = 10 * time.Second // the job waits this long for results after its deadline
 	switch stage {
 	case Overdue:
 		b.wait(b.spec.Deadline)
@@ -43,7 +43,7 @@ func inStage(t *testing.T, stage Stage) *rig {
 
 var errFull = errors.New("full")
 
-// happenings are the rows of the table.
+// happenings are the events that form the rows of the table in docs/internals/architecture.md.
 var happenings = []struct {
 	what   string
 	happen func(*rig)
@@ -79,7 +79,8 @@ var happenings = []struct {
 	}},
 }
 
-// cell describes what has happened to a job that was in a stage, with a revision of its result.
+// cell returns a cell of the table: what an event has done to the job. stage and revision are the job's stage and the
+// revision of its result before the event.
 func (b *rig) cell(stage Stage, revision uint64) string {
 	var parts []string
 	if b.stage != stage {

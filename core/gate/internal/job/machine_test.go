@@ -17,32 +17,32 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// machine is everything around a job: its driver and ledger, clients, managers and workers. These learn only what the
-// job has promised, once a checkpoint has it. search_test.go has what must hold.
+// machine is a model of everything around a job: its driver and ledger, clients, managers and workers. They learn only
+// what the job has promised, and only once a checkpoint has stored it. search_test.go has the invariants.
 type machine struct {
 	*rig
 	ledger   []byte     // the job at its last checkpoint
 	storedAt stats.Time // the time of that checkpoint
-	held     []Effects  // of the steps since then
-	queue    []*Start   // with the shares that are still to be dispatched in pending
+	held     []Effects  // the effects of the steps since that checkpoint
+	queue    []*Start   // the waiting starts; pending has their shares that are still to be dispatched
 	pending  map[*Start][]Share
 
-	// What the others were told.
+	// What clients, managers and workers have been told.
 	attempts  []*worker
 	confirmed []protocol.WorkflowChange
 	cancelled bool
 	final     protocol.JobState
 }
 
-// worker is the truth about an attempt.
+// worker records what an attempt has really sent, for comparison with the job's accounting.
 type worker struct {
 	stream  stats.Stream
 	source  stats.Source
 	plan    load.Plan
-	began   stats.Time // when the plan did
-	first   uint64     // the arrivals before the attempt
+	began   stats.Time // when the plan began
+	first   uint64     // the number of arrivals before the attempt
 	entries []stats.Entry
-	marked  uint64 // the entries that it was told are durable
+	marked  uint64 // the number of entries that were acknowledged as durable
 	stopped bool
 }
 
@@ -105,7 +105,7 @@ func (m *machine) take(effects Effects) {
 	}
 }
 
-// checkpoint stores the job, unless the ledger fails, and then keeps its promises.
+// checkpoint stores the job, unless the ledger fails, and then fulfills its promises.
 func (m *machine) checkpoint(*rapid.T) {
 	if m.world.Failure != nil {
 		return
@@ -155,7 +155,7 @@ func (m *machine) workerOf(stream stats.Stream) *worker {
 	return nil
 }
 
-// begin has a worker run an attempt, unless it does.
+// begin has a worker run an attempt, unless it runs that attempt already.
 func (m *machine) begin(stream stats.Stream, source stats.Source) *worker {
 	w := m.workerOf(stream)
 	if w == nil {
@@ -170,7 +170,7 @@ func (m *machine) begin(stream stats.Stream, source stats.Source) *worker {
 	return w
 }
 
-// crash replaces the gate by one that has only the last checkpoint.
+// crash replaces the gate by a new gate that has only the last checkpoint.
 func (m *machine) crash(*rapid.T) {
 	m.Job, m.held, m.queue, m.world.Failure = m.restore(m.ledger), nil, nil, nil
 	m.do(Resume{StoredAt: m.storedAt})
@@ -238,7 +238,7 @@ func (m *machine) withWorker(action func(*rapid.T, *worker)) func(*rapid.T) {
 	}
 }
 
-// cut has a worker send what is due, and make an entry of that.
+// cut has a worker send the requests that are due, and make an entry with their counts.
 func (m *machine) cut(w *worker, final bool) {
 	if w.stopped {
 		return
@@ -256,7 +256,7 @@ func (m *machine) deliver(w *worker, entries []stats.Entry) {
 	m.do(Entries{Datacenter: w.stream.Datacenter, Reports: []accounting.Report{{Source: w.source, Entries: entries}}})
 }
 
-// report delivers any run of a worker's entries: some are lost, and some come twice.
+// report delivers a random range of a worker's entries, so some entries are lost, and some come twice.
 func (m *machine) report(t *rapid.T, w *worker) {
 	m.cut(w, false)
 	if len(w.entries) > 0 {
@@ -318,8 +318,8 @@ func (m *machine) returnWorker(_ *rapid.T, w *worker) {
 	}})
 }
 
-// actions returns what can happen. A second name makes an action more frequent. An action that does not apply has no
-// effect. It must not skip: rapid fails after 100 skips in a row, and a fuzzer finds such an input.
+// actions returns what can happen. An action that is listed under two names is chosen more often. An action that does
+// not apply has no effect. It must not skip: rapid fails after 100 skips in a row, and a fuzzer finds such an input.
 func (m *machine) actions() map[string]func(*rapid.T) {
 	report, finish := m.withWorker(m.report), m.withWorker(m.finish)
 	wait := func(of ...time.Duration) func(*rapid.T) {

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// endOfWorkflow returns how a workflow ended, from its shares. over means that time is up: the job's deadline, or the
-// wait after the first datacenter's result.
+// endOfWorkflow returns how a workflow ended, from its shares, its parts in the datacenters. over means that time is
+// up: the job's deadline has passed, or the wait after the first datacenter's result.
 func endOfWorkflow(shares []share, over bool) (end protocol.EndState, decided bool) {
 	finished, uncut, cut, failed := 0, 0, 0, 0
 	for _, x := range pointers(shares) {
@@ -39,7 +39,7 @@ func endOfWorkflow(shares []share, over bool) (end protocol.EndState, decided bo
 	return protocol.EndCompleted, true
 }
 
-// workflowStateOf returns the workflow state that stands for an end.
+// workflowStateOf returns the workflow state that corresponds to an EndState.
 func workflowStateOf(end protocol.EndState) protocol.WorkflowState {
 	switch end {
 	case protocol.EndCompleted:

@@ -12,7 +12,7 @@ import (
 // jobPause says whether the job as a whole is paused. A workflow that starts then begins paused.
 type jobPause struct {
 	on   bool
-	keys []uint64 // of the requests that have begun or ended a pause, in order: a repetition must change nothing
+	keys []uint64 // the idempotency keys of the requests that have begun or ended a pause, in order
 }
 
 // Fields implements wire.Message.
@@ -46,7 +46,7 @@ func (j *Job) inheritPause(w *workflow) {
 	c := protocol.WorkflowChange{
 		Workflow: w.spec.Name, Change: load.Change{Action: load.Pause}, Key: j.pause.keys[len(j.pause.keys)-1],
 	}
-	j.changes = append(slices.Clip(j.changes), c) // earlier views still use the old slice
+	j.changes = append(slices.Clip(j.changes), c) // earlier views still use the previous slice
 	j.linkChanges()
 	j.config.Note(fact.PlanChanged{Job: j.id, Workflow: c.Workflow, Change: c.Change})
 }

@@ -16,10 +16,11 @@ import (
 // recordRevision is the incident.Record.Revision that a gate of this version writes.
 const recordRevision = 1
 
-// history keeps the incident record of a job. No decision depends on it, and it never asks for a checkpoint.
+// history keeps the incident record of a job: the outages and other events from which the simulator can reproduce a
+// real run. No decision depends on it, and it never asks for a checkpoint.
 type history struct {
 	record *incident.Record // views share it, so it is replaced and never changed
-	terms  []uint64         // of the managers, in the order of the datacenters; 0: none was seen
+	terms  []uint64         // the managers' terms, in the order of the datacenters; 0: no manager was seen
 
 	// Not stored.
 	acceptedAt stats.Time
@@ -39,13 +40,13 @@ func (h *history) Fields(c *wire.Coder) {
 type ManagerProfile struct {
 	incident.Datacenter
 	Gap     time.Duration // time from the previous manager's last message to this manager's first
-	Standby bool          // the predecessor ran in another place
+	Standby bool          // the previous manager ran on another machine or address
 	Leaving bool
 
 	Absences []incident.Event // as in protocol.ManagerHeartbeat
 }
 
-// Outage is a time in which the gate has stalled, or its ledger has failed or hung.
+// Outage is an interval in which the gate has stalled, or its ledger has failed or hung.
 type Outage struct {
 	Kind        incident.Kind
 	From, Until stats.Time
@@ -59,7 +60,8 @@ type Silence struct {
 	Ended      time.Duration // time since the manager returned, included in For; 0 if it is still absent
 }
 
-// beginHistory begins a record, unless the job has one. partial means that the ledger has the job without one.
+// beginHistory begins an incident record, unless the job has a record. partial means that the job was stored without a
+// record, so its earlier events are unknown.
 func (j *Job) beginHistory(partial bool) {
 	s, ms := j.spec, incident.MillisOf
 	j.history.acceptedAt, j.history.profiles = j.acceptedAt, make([]*ManagerProfile, len(s.Datacenters))
@@ -145,7 +147,7 @@ func (h *history) ongoing(kind incident.Kind, datacenter string) int {
 	return -1
 }
 
-// track begins the event of a condition if it holds, and otherwise ends the event, at a time.
+// track begins an event at the given time if its condition holds, and otherwise ends the event at that time.
 func (h *history) track(kind incident.Kind, datacenter string, holds bool, at incident.Millis) {
 	switch i := h.ongoing(kind, datacenter); {
 	case holds && i < 0:
@@ -211,7 +213,7 @@ func (h *history) wasGateStalled(e incident.Event) bool {
 	})
 }
 
-// sameTime is by how much the times of one outage may differ between its witnesses: about two heartbeats.
+// sameTime is by how much the times of one outage may differ between the nodes that report it: about two heartbeats.
 const sameTime incident.Millis = 2000
 
 // trackConditions tracks the backpressure level, the outages and the silence of managers. It also corrects the time at
@@ -352,8 +354,8 @@ func (j *Job) recordDequeued(at incident.Millis) {
 	}
 }
 
-// recordResult adds the totals of a result to the record, and returns the record. It also dates a cancel that the gate
-// before this one has accepted but could not store: that is when the load has stopped.
+// recordResult adds the totals of a result to the record, and returns the record. If the previous gate accepted a
+// cancellation but could not store it, recordResult dates the cancellation to when the load stopped.
 func (j *Job) recordResult(result *protocol.JobResult) *incident.Record {
 	h := &j.history
 	r := h.edit()

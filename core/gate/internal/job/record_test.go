@@ -94,7 +94,7 @@ func absent(kind incident.Kind, worker string, from, until incident.Millis) inci
 func TestALossHasTheTimesOfItsManagerInAnyOrderOfMessages(t *testing.T) {
 	for _, closesFirst := range []bool{false, true} {
 		b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })
-		b.wait(25 * time.Second) // the gate has heard nothing meanwhile
+		b.wait(25 * time.Second) // the gate has received nothing meanwhile
 		if closesFirst {
 			b.settle(Request{b.closing()})
 		}

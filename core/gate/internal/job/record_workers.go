@@ -12,15 +12,15 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// The gate learns of workers in two ways: from the requests that close and open their attempts, and from the absences
-// in the heartbeats of their managers. Only the absences include idle workers and stalls.
+// The gate learns of worker failures in two ways: from the requests that close and open the workers' attempts, and from
+// the absences that managers list in their heartbeats. Only the absences include idle workers and stalls.
 
-// lossKinds returns the events in which a worker has lost its attempt.
+// lossKinds returns the kinds of events in which a worker has lost its attempt.
 func lossKinds() []incident.Kind {
 	return []incident.Kind{incident.WorkerLost, incident.WorkerRestarted, incident.WorkerLeft, incident.WorkerCutOff}
 }
 
-// idleKinds returns the events of workers that run no load of the job.
+// idleKinds returns the kinds of events about workers that run no load of the job.
 func idleKinds() []incident.Kind {
 	return []incident.Kind{incident.IdleSilent, incident.IdleLost, incident.IdleLeft}
 }
@@ -105,8 +105,8 @@ func (j *Job) lastSignOfLife(incarnation uint64) incident.Millis {
 	return at
 }
 
-// recordAttempt adds an event of an attempt's worker: once, although requests are repeated, and although the worker
-// may run several workflows.
+// recordAttempt adds an event about an attempt's worker. It adds the event only once, although requests are repeated,
+// and although the worker may run several workflows.
 func (j *Job) recordAttempt(kind incident.Kind, stream stats.Stream, from, until incident.Millis) {
 	const sameMoment = 100
 	e := incident.Event{
@@ -253,8 +253,8 @@ func (j *Job) attemptOn(datacenter, worker string) (_ stats.Stream, found bool) 
 	return stats.Stream{}, false
 }
 
-// trackNoWorkers tracks whether a datacenter has lost all workers, since the last sign of life of any. A new manager
-// has no workers either, but has lost none.
+// trackNoWorkers tracks whether a datacenter has lost all workers. The event begins at the last sign of life of any
+// worker. A new manager has no workers either, but that does not count as a loss.
 func (h *history) trackNoWorkers(datacenter string, empty bool, at incident.Millis) {
 	if i := h.ongoing(incident.NoWorkers, datacenter); i >= 0 && !empty {
 		h.track(incident.NoWorkers, datacenter, false, at)

@@ -58,8 +58,8 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 	return j, nil
 }
 
-// apply repeats the requests whose answers the gate may not have received, and the starts that were under way. Managers
-// learn from their adoption that a job is being stopped.
+// apply repeats the requests whose responses the gate may not have received, and the starts that were under way. If the
+// job is being stopped, managers learn that when they adopt the job.
 func (e Resume) apply(j *Job) {
 	if j.stage == Ended {
 		// Without this limit, every retained job would call its managers at every failover.
@@ -68,8 +68,8 @@ func (e Resume) apply(j *Job) {
 		return
 	}
 	j.accounting.Resume(e.StoredAt, j.now.Time)
-	j.lag = min(j.lag, max(-j.accounting.BehindAtMost(), 0)) // the wall clock may have made up for it
-	j.checkTime()                                            // it may have run out while no gate ran
+	j.lag = min(j.lag, max(-j.accounting.BehindAtMost(), 0)) // the wall clock may have made up for the lag
+	j.checkTime()                                            // the job's time may have run out while no gate ran
 	for i, w := range j.all() {
 		switch {
 		case w.phase == phaseBlocked:
@@ -87,7 +87,7 @@ func (e Resume) apply(j *Job) {
 	}
 }
 
-// requeue queues the starts that were under way at the gate before, once it is known that the job has time left.
+// requeue queues the starts that were under way at the previous gate, once it is known that the job has time left.
 func (j *Job) requeue() {
 	if j.stage == Active && !j.mayBeOverdue() {
 		j.queue(j.unqueued)

@@ -22,7 +22,7 @@ func TestAJobStoredByTheFirstReleaseHasItsDeadlineFromItsStart(t *testing.T) {
 	require.Equal(t, b.spec.Deadline-5*time.Second, b.left())
 }
 
-// While gates are upgraded, an older one may take over.
+// During a rolling upgrade, a gate of an older version may become the leader.
 func TestAGateDoesNotContinueAJobThatItWouldRunDifferently(t *testing.T) {
 	b := running(t, nil)
 	b.plan.Edition = protocol.Edition + 1
@@ -43,8 +43,8 @@ func TestARestoredJobThatHasEndedStillPlansTheRequestsOfItsSteps(t *testing.T) {
 	require.EqualValues(t, 60, b.status().PlannedRequests)
 }
 
-// A gate keeps thousands of jobs that have ended, and their calls would delay the calls of new ones.
-func TestAnEndIsNotRepeatedLongAfterItToDatacentersWhoseResultsAreWhole(t *testing.T) {
+// A gate keeps thousands of jobs that have ended, and their calls would delay the calls of new jobs.
+func TestALongPastEndIsNotResentToDatacentersWithCompleteResults(t *testing.T) {
 	b := running(t, nil)
 	b.settle(b.entry(true), Request{b.result(protocol.EndCompleted)})
 	b.restart()
@@ -65,7 +65,7 @@ func TestAJobWithADamagedEndIsNotRestored(t *testing.T) {
 func TestTheDeadlineOfARestoredJobGoesByTheClockOfItsWorkers(t *testing.T) {
 	for _, c := range []struct {
 		name       string
-		wall, real time.Duration // without a gate
+		wall, real time.Duration // the gate's downtime, by its wall clock and in reality
 		stage      Stage
 	}{
 		{"the gate is ahead", time.Hour, 2 * time.Second, Active},
@@ -112,7 +112,7 @@ func TestARestoredJobDoesNotWaitForTheClockOfItsWorkersForever(t *testing.T) {
 	require.Greater(t, b.stage, Active)
 }
 
-// restartAt is like restart, for a gate whose clock shows a time.
+// restartAt is like restart, but the new gate's clock shows now.
 func (b *rig) restartAt(now stats.Time) {
 	storedAt := b.world.Time
 	b.storePushes()

@@ -10,7 +10,8 @@ import (
 func (j *Job) isStored() bool { return j.now.Stored >= j.accounting.Pushes.Last() }
 
 // retain decides how long an ended job is kept: for Config.Retention after this gate has stored its end, and until
-// every subscriber has all pushes. Subscribers get half of PushTimeout, which is enough for any that still responds.
+// every subscriber has all pushes. Subscribers get half of PushTimeout, which is enough for any subscriber that still
+// responds.
 func (j *Job) retain() {
 	now := j.now.Time
 	if !j.isStored() {

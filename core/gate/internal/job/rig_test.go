@@ -19,7 +19,7 @@ import (
 
 var start = stats.At(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 
-// rig is a job with a ledger, and what its driver would know.
+// rig is a test fixture: a job with a ledger, and the state that its driver would have.
 type rig struct {
 	*Job
 	t      require.TestingT
@@ -28,7 +28,7 @@ type rig struct {
 	world  Now
 	starts []*Start
 	pushes map[uint64]pushlog.Record
-	done   []Effects // of all steps
+	done   []Effects // the effects of all steps
 }
 
 func goodPlan() *Plan {
@@ -92,7 +92,7 @@ func (b *rig) wait(d time.Duration) {
 	b.settle()
 }
 
-// restart replaces the job by what another gate would restore of it.
+// restart replaces the job by the job that another gate would restore from the ledger.
 func (b *rig) restart() {
 	b.storePushes()
 	b.Job, b.starts = b.restore(wire.Marshal(b.Job)), nil
@@ -101,7 +101,7 @@ func (b *rig) restart() {
 
 func (b *rig) storePushes() {
 	for _, r := range b.accounting.Pushes.Changes() {
-		b.pushes[r.Number] = r // none is dropped
+		b.pushes[r.Number] = r // no push is dropped
 	}
 }
 
@@ -116,10 +116,10 @@ func (b *rig) restore(state []byte) *Job {
 	return j
 }
 
-// split returns the manager's answer to the dispatch of the newest start.
+// split returns the manager's response to the dispatch of the newest start.
 func (b *rig) split() Split { return b.splitOf(b.starts[len(b.starts)-1].Shares[0]) }
 
-// splitOf is split for any share of that start.
+// splitOf is like split, but for any share of the newest start.
 func (b *rig) splitOf(share Share) Split {
 	_, x := b.shareOf(share.Workflow, share.Datacenter)
 	return Split{Start: b.starts[len(b.starts)-1], Share: share, Split: &protocol.Split{

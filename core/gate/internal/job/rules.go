@@ -15,9 +15,9 @@ import (
 // Decision is something that the leading manager of a datacenter has to know.
 type Decision struct {
 	Datacenter string
-	Workflow   string // whose share is opened; empty for the deadline or the end of the job
-	Changes    int    // of the share's plan
-	Extensions uint32 // of the deadline
+	Workflow   string // the workflow whose load is to start; empty for the deadline or the end of the job
+	Changes    int    // the number of changes of that workflow's plan
+	Extensions uint32 // the number of extensions of the deadline
 }
 
 // Decisions yields what the job's managers have to know now.
@@ -52,12 +52,13 @@ func (j *Job) HasDecision(decision Decision) bool {
 	return false
 }
 
-// DeadlineFor returns the latest extension of the deadline as a decision for a datacenter. ok is false without one.
+// DeadlineFor returns the latest extension of the deadline as a decision for a datacenter. ok is false if the deadline
+// was never extended.
 func (j *Job) DeadlineFor(datacenter string) (d Decision, ok bool) {
 	return Decision{Datacenter: datacenter, Extensions: j.extended.granted}, j.extended.granted > 0
 }
 
-// NeedsStart reports whether a workflow waits for its splits.
+// NeedsStart reports whether a workflow waits for managers to split it over their workers.
 func (j *Job) NeedsStart() bool {
 	return j.stage == Active && !j.mayBeOverdue() && slices.ContainsFunc(j.workflows, func(w workflow) bool {
 		return w.phase == phaseStarted && !w.isOpened() && w.has(func(x *share) bool { return x.refused == "" })
@@ -79,7 +80,7 @@ func (j *Job) CheckRestored(r *duty.Rules) {
 	}
 }
 
-// CheckTick asserts that a Tick has left nothing undone. It returns when the next one is due at the latest.
+// CheckTick asserts that a Tick has left nothing undone. It returns when the next Tick is due at the latest.
 func (j *Job) CheckTick(r *duty.Rules) (due stats.Time) {
 	due = accounting.Never
 	if j.state.Terminal() != (j.stage >= Ended) {

@@ -28,7 +28,7 @@ func FuzzStep(f *testing.F) {
 		require.NoError(f, err)
 		f.Add(choices)
 	}
-	for repeated := range byte(12) { // One action again and again, whether it applies or not.
+	for repeated := range byte(12) { // Add inputs that repeat one action, whether it applies or not.
 		f.Add(bytes.Repeat([]byte{repeated}, 8<<10))
 	}
 	f.Fuzz(rapid.MakeFuzz(searchStep))
@@ -56,7 +56,7 @@ func (m *machine) checkStep(stage Stage, state protocol.JobState, e Effects) {
 	}
 }
 
-// tick checks that a Tick does all that is due, and does not ask for the next one at once.
+// tick checks that a Tick does all that is due, and does not ask for the next Tick at once.
 func (m *machine) tick() (wake stats.Time) {
 	wake = m.do(Tick{}).Wake
 	if m.stage == Expired {
@@ -70,7 +70,7 @@ func (m *machine) tick() (wake stats.Time) {
 	return wake
 }
 
-// check compares the job with what the others were told, and with what workers have sent.
+// check compares the job with what clients and managers were told, and with what workers have sent.
 func (m *machine) check(t *rapid.T) {
 	var applied stats.Counts
 	for _, w := range m.attempts {
@@ -102,8 +102,8 @@ func (m *machine) check(t *rapid.T) {
 	}
 }
 
-// checkEnd lets nothing more happen but the ticks that the job asks for. It must end, with a result whose bounds hold
-// what the workers have sent, and expire.
+// checkEnd sends the job only the ticks that it asks for. The job must end and expire, and the requests that the
+// workers have sent must lie within the bounds of its result.
 func (m *machine) checkEnd(t *rapid.T) {
 	m.world.Failure = nil
 	for ticks := 0; m.stage != Expired; ticks++ {
@@ -132,7 +132,7 @@ func (m *machine) checkEnd(t *rapid.T) {
 	}
 }
 
-// checkRestored checks that a restored job equals the stored one, in every field that durable does not leave out.
+// checkRestored checks that a restored job equals the stored job, in every field that the function durable keeps.
 func (m *machine) checkRestored(restored *Job) {
 	t, stored := m.t, m.Job
 	require.GreaterOrEqual(t, restored.ending.until, stored.ending.until)
@@ -151,7 +151,7 @@ func (m *machine) checkRestored(restored *Job) {
 	require.Equal(t, wire.Marshal(&result), wire.Marshal(&restoredResult))
 }
 
-// durable returns a job without what only its gate knows. A new field must be stored, or be left out here.
+// durable returns a job without the fields that are not stored. A new field must be stored, or be cleared here.
 func durable(j *Job) *Job {
 	d := *j
 	d.restoredAt, d.missingSince, d.remindedAt, d.keptSince, d.storedAt, d.ending.until = 0, 0, 0, 0, 0, 0

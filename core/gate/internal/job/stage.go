@@ -8,9 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// Stage is how far a gate is with a job. At one gate it only moves forward, except from Kept to Ended with each
-// revision of the result. It follows from what is stored, and from the time. Clients see a protocol.JobState, which
-// also shows what the datacenters do.
+// Stage is the position of a job in its life cycle at a gate. At one gate it only moves forward, except from Kept to
+// Ended with each revision of the result. It follows from what is stored, and from the time. Clients see a
+// protocol.JobState, which also shows what the datacenters do.
 type Stage uint8
 
 const (
@@ -22,24 +22,25 @@ const (
 	Expired               // its records are being removed, and then it is forgotten
 )
 
-// phase is how far a gate is with a workflow. It never moves back, and may skip phases. Clients see a
-// protocol.WorkflowState.
+// phase is the position of a workflow in its life cycle at a gate. It never moves back, and may skip phases. Clients
+// see a protocol.WorkflowState.
 type phase uint8
 
 const (
-	phaseBlocked    phase = iota // it waits for other workflows
-	phaseStarted                 // its start is queued or under way, or its load runs
-	phaseCompleting              // a first datacenter has completed its share, and the others are waited for
-	phaseDecided                 // its end is decided
+	phaseBlocked phase = iota // it waits for other workflows
+	phaseStarted              // its start is queued or under way, or its load runs
+	// A first datacenter has completed its part, and the gate waits for the other datacenters.
+	phaseCompleting
+	phaseDecided // its end is decided
 )
 
-// enter changes the stage. Only an active job has starts.
+// enter changes the stage. Only an active job may have workflows in the queue.
 func (j *Job) enter(stage Stage) {
 	j.effects.DropStarts = j.effects.DropStarts || j.stage == Active
 	j.stage = stage
 }
 
-// allowed reports whether a job may go from a state to another. It never leaves a terminal one.
+// allowed reports whether a job may go from a state to another. A job never leaves a terminal state.
 func allowed(from, to protocol.JobState) bool {
 	switch from {
 	case protocol.JobSubmitted, protocol.JobQueued, protocol.JobDispatching:
@@ -68,7 +69,7 @@ func workflowAllowed(from, to protocol.WorkflowState) bool {
 	return slices.Contains(next, to) || to == protocol.WorkflowFailed || to == protocol.WorkflowCancelled
 }
 
-// moveTo changes the job's state, or notes that the change is not allowed. Nothing else changes it.
+// moveTo changes the job's state, or notes that the change is not allowed. Nothing else changes the state.
 func (j *Job) moveTo(to protocol.JobState, message string) {
 	switch {
 	case j.state == to:

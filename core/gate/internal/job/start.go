@@ -14,10 +14,11 @@ import (
 )
 
 // Start is a set of workflows that wait in the queue together, and begin together. When they have their turn, the
-// driver asks the datacenters for the splits of their shares one after another. A Start is immutable.
+// driver asks one datacenter after another for a split: how it divides its share of a workflow over its workers. A
+// Start is immutable.
 type Start struct {
 	Workflows []int   // by their positions in the job
-	Shares    []Share // in the same order of datacenters for all jobs, so that no two wait for each other's cores
+	Shares    []Share // datacenters are in the same order for all jobs, so that no two jobs wait for each other's cores
 	Cores     uint32  // cores that the start needs in each datacenter
 	Involved  bool    // managers may have allocated cores for the start at the request of the previous gate
 }
@@ -55,8 +56,8 @@ func sameNames(a, b []string) bool {
 }
 
 // describe fills in the shares and cores of a start. In each datacenter, shares that need cores of their own come
-// first, and the others share what is left. A job's first start requires the peak number of cores of the whole job, so
-// that the job does not begin in a datacenter that is too small to finish it.
+// first, and the other shares use the remaining cores together. A job's first start requires the peak number of cores
+// of the whole job, so that the job does not begin in a datacenter that is too small to finish it.
 func (j *Job) describe(s *Start) {
 	var shares []*share
 	for _, i := range s.Workflows {
@@ -94,7 +95,7 @@ func (e Queued) apply(j *Job) {
 	changed, onlyWaits := false, true // onlyWaits: no other workflow is being dispatched
 	for i, w := range j.all() {
 		switch {
-		case w.phase == phaseDecided: // for example, w was refused, while other workflows of its start go on
+		case w.phase == phaseDecided: // for example, w was refused, while other workflows of its start continue
 		case slices.Contains(e.Start.Workflows, i):
 			changed = changed || w.place != e.Place || w.message != why
 			w.place, w.message = e.Place, why
@@ -136,8 +137,8 @@ func (e Turn) apply(j *Job) {
 	}
 }
 
-// apply records a datacenter's split, or that there will be none. After the last one it opens all attempts in one step,
-// so that workflows and datacenters start together.
+// apply records a datacenter's split, or its refusal. After the last split it opens all attempts in one step, so that
+// workflows and datacenters start together.
 func (e Split) apply(j *Job) {
 	err := j.takeSplit(e)
 	if err == nil && e.Share == e.Start.Shares[len(e.Start.Shares)-1] {

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-func TestASplitMustBeTheShare(t *testing.T) {
+func TestTheShardsOfASplitMustAddUpToTheShare(t *testing.T) {
 	spec := goodPlan().Spec.Workflows[0]
 	split := func() *protocol.Split {
 		plans, err := spec.Plan.Split([]uint32{1, 1})
@@ -53,7 +53,7 @@ func TestSharesAreEqualPartsOfThePlan(t *testing.T) {
 	require.ErrorContains(t, err, "shares")
 }
 
-// A job that ends drops its requests while one of its workflows may be on its way to a datacenter.
+// A job that ends frees its request definitions, while a dispatch that needs them may be on its way to a datacenter.
 func TestADispatchKeepsWhatTheEndOfItsJobDrops(t *testing.T) {
 	b := accepted(t, nil)
 	dispatch := b.step(Turn{b.starts[0].Shares[0]}).Answer.Body.(*protocol.Dispatch)

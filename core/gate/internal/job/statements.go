@@ -13,12 +13,12 @@ type verdict string
 
 const (
 	verdictNew        verdict = "new"
-	verdictChanged    verdict = "changed"     // a later statement replaces the earlier
-	verdictDuplicate  verdict = "duplicate"   // identical, sent again: suppressed
-	verdictNetwork    verdict = "network"     // identical, the same sending: duplicated by the network
+	verdictChanged    verdict = "changed"     // a later statement replaces the earlier statement
+	verdictDuplicate  verdict = "duplicate"   // identical, resent by the manager: suppressed
+	verdictNetwork    verdict = "network"     // identical, with the same send number: duplicated by the network
 	verdictSuperseded verdict = "superseded"  // earlier than the statement that is held
-	verdictConflict   verdict = "conflict"    // same number, another statement
-	verdictStale      verdict = "stale token" // sent under an older fencing token
+	verdictConflict   verdict = "conflict"    // the same result number, but different content
+	verdictStale      verdict = "stale token" // sent under an earlier fencing token
 )
 
 // statement is a datacenter's last result for a workflow. The zero value means that there is none yet.
@@ -53,7 +53,7 @@ func (s statement) merge(r protocol.Result, token uint64) (after statement, v ve
 	}
 }
 
-// describe returns a result in one line, for a log message that shows two.
+// describe returns a result in one line, for the log message that shows two conflicting results.
 func describe(r protocol.Result) string {
 	return fmt.Sprintf("%d.%d (sending %d) %v %q, %d attempts, digest %x",
 		r.Incarnation, r.Count, r.Send, r.State, r.Error, len(r.Attempts), digestOf(r))

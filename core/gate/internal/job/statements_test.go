@@ -77,7 +77,7 @@ func TestConflictingResultsAreDecidedByTheirDigest(t *testing.T) {
 	}
 }
 
-func TestTheDigestIsOverAllButTheSendNumber(t *testing.T) {
+func TestTheDigestCoversEverythingExceptTheSendNumber(t *testing.T) {
 	base := said(3, 1, protocol.EndCompleted)
 	again := base
 	again.Send = 99
@@ -99,8 +99,8 @@ func TestTheDigestIsOverAllButTheSendNumber(t *testing.T) {
 	}
 }
 
-// Whatever results arrive, in whatever order and however often, every gate keeps the same one.
-func TestTheStatementThatHoldsDoesNotDependOnTheOrder(t *testing.T) {
+// Whatever results arrive, in whatever order and however often, every gate keeps the same result.
+func TestTheResultThatIsKeptDoesNotDependOnTheOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		results := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) protocol.Result {
 			r := said(rapid.Uint64Range(1, 3).Draw(t, "count"), rapid.Uint64Range(1, 3).Draw(t, "send"),

@@ -19,7 +19,7 @@ type Now struct {
 	Time      stats.Time         // by the job's clock, which never runs backwards, also not across restarts
 	Wall      stats.Time         // by the gate's wall clock
 	Clock     jobclock.Bounds    // the job's clock, in the form that is sent to managers
-	Level     backpressure.Level // in force for the job
+	Level     backpressure.Level // the job's current backpressure level
 	Managers  map[string]Manager // the leading manager of each datacenter
 	Contact   stats.Time         // when a client last submitted the job, subscribed to it or took a push
 	Stored    uint64             // the ledger has the pushes up to this number
@@ -31,14 +31,14 @@ type Now struct {
 	Silent          []Silence  // the managers of the job that are absent
 	Outages         []Outage   // latest outages of the gate and its ledger; they may predate the job
 	PredecessorSeen stats.Time // the last sign of life of the previous gate
-	StopRequested   stats.Time // when the shutdown of the gate was requested; 0: it was not
+	StopRequested   stats.Time // when the shutdown of the gate was requested; 0: never
 }
 
 // Manager is the manager that leads a datacenter. Incarnation is 0 until it has registered at this gate.
 type Manager struct {
 	Incarnation, Term uint64
-	Edition           uint32           // of the jobs that it understands
-	Arrival           jobclock.Arrival // of its last heartbeat
+	Edition           uint32           // the newest version of the job format that the manager understands
+	Arrival           jobclock.Arrival // when the manager's last heartbeat arrived
 
 	Profile *ManagerProfile // never changed; nil until it has registered
 }
@@ -50,15 +50,15 @@ type (
 	// Tick makes the job do what follows from earlier events, and what is due by now. The driver sends it when no
 	// other event is queued: after other events, when a condition in Now has changed, and at Effects.Wake.
 	Tick struct{}
-	// Submitted is a submission with the job's key. It is answered, with Refusal if that is set, once the job is
-	// stored.
+	// Submitted is a submission with the job's idempotency key. It gets its response once the job is stored. If Refusal
+	// is set, that is the response.
 	Submitted struct {
 		Known   bool
 		Refusal error
 	}
 	// Request is a call about the job, by a client or a manager.
 	Request struct{ wire.Message }
-	// Stop is a cancellation that has waited on other nodes, because no gate could store it. It gets no answer.
+	// Stop is a cancellation that other nodes have kept, because no gate could store it. It gets no response.
 	Stop struct{ Reason string }
 	// Change is a client's request to change the load. Admit gets the job's specification with the new rate, and
 	// returns an error to refuse the change, or nil to let it be made.
@@ -66,14 +66,14 @@ type (
 		*protocol.Change
 		Admit func(*protocol.JobSpec) error
 	}
-	// Entries are what a datacenter has relayed. They are answered with marks.
+	// Entries are the measurements that a datacenter has relayed. The response has marks, which acknowledge them.
 	Entries struct {
 		Datacenter string
 		Reports    []accounting.Report
 		Sent       stats.Time         // when the reports were sent, by the window clock; 0: not known
-		Complete   *protocol.Complete // instead of reports
+		Complete   *protocol.Complete // set instead of Reports
 	}
-	// Queued says why a start waits. Missing means that a datacenter is absent, or has too few cores.
+	// Queued says why a Start waits. Missing means that a datacenter is absent, or has too few cores.
 	Queued struct {
 		Start   *Start
 		Place   uint32
@@ -87,7 +87,7 @@ type (
 		Start   *Start
 		Share   Share
 		Split   *protocol.Split
-		Refusal error // instead of a split
+		Refusal error // set if the manager has returned no split
 	}
 	// ManagerReplaced says that a datacenter has a new manager, which knows no jobs.
 	ManagerReplaced struct{ Datacenter string }
@@ -106,7 +106,7 @@ func (j *Job) Step(now Now, event Event) Effects {
 }
 
 func (Tick) apply(j *Job) {
-	for changed := true; changed && j.stage < Ended; { // one transition can make another one due
+	for changed := true; changed && j.stage < Ended; { // one transition can make another transition due
 		changed = j.transition()
 	}
 	j.withheld = j.now.Level == backpressure.Reject
@@ -121,7 +121,7 @@ func (Tick) apply(j *Job) {
 	j.stopUnstored()
 }
 
-// transition makes the first transition that is due, and reports whether there was one. An end comes before a start: a
+// transition makes the first transition that is due, and reports whether any was due. An end comes before a start: a
 // job that is over must not begin a workflow or get more time.
 func (j *Job) transition() (changed bool) {
 	changed = j.cancelUnattended()
@@ -201,8 +201,8 @@ func (e Shutdown) apply(j *Job) {
 	j.answer(&protocol.Taken{}, nil)
 }
 
-// cannotPromise returns why no request can be answered now, or nil. A response needs no write if the job has ended and
-// is fully stored, and the ledger is not shared with other gates.
+// cannotPromise returns why no request can get a response now, or nil. A response needs no write if the job has ended
+// and is fully stored, and the ledger is not shared with other gates.
 func (j *Job) cannotPromise() error {
 	if j.now.Failure == nil || !j.config.SharedLedger && j.stage >= Ended && j.isStored() {
 		return nil

@@ -19,8 +19,7 @@ func (j *Job) checkToken(token uint64) error {
 	return nil
 }
 
-// checkTerm refuses a request of a manager that no longer leads its datacenter: it does not know what its successor has
-// done since.
+// checkTerm refuses a request of a deposed manager, which does not know what its successor has done since.
 func (j *Job) checkTerm(datacenter string, term uint64) error {
 	if j.now.Managers[datacenter].Term == term {
 		return nil
@@ -28,18 +27,19 @@ func (j *Job) checkTerm(datacenter string, term uint64) error {
 	return rpc.Errorf(rpc.Busy, "another manager leads datacenter %s", datacenter)
 }
 
-// catchUp takes the elapsed time of an attempt's plan from its manager. The job's clock lacks the time for which the
-// gate was suspended. After a restore, it lacks the time without a gate if the wall clock was set back meanwhile, or is
-// behind the clock of the previous leader.
-// A manager that was also suspended or replaced, or has given up the job, does not know that time. The bound for a lost
-// worker's requests may then be too low, and its successor may repeat some of them.
+// catchUp takes the elapsed time of an attempt's plan from its manager, because the job's clock may be behind. That
+// clock misses the time for which the gate was suspended. After a restore, it also misses the gate's downtime if the
+// wall clock was set back meanwhile, or is behind the clock of the previous leader.
+//
+// A manager that was also suspended or replaced, or has given up the job, does not know the elapsed time either. The
+// bound for a lost worker's requests may then be too low, and its successor may repeat some of them.
 func (j *Job) catchUp(stream stats.Stream, elapsed time.Duration) {
 	if elapsed > 0 {
 		j.accounting.CatchUp(stream, j.now.Time, min(elapsed, jobspec.MaxDuration))
 	}
 }
 
-// closeAttempt closes the attempt of a worker that its manager gave up, or that left, and answers whether another
+// closeAttempt closes the attempt of a worker that its manager gave up, or that left. The response says whether another
 // attempt may run the remainder of its plan.
 func (j *Job) closeAttempt(in *protocol.CloseStream) (*protocol.StreamClosed, error) {
 	if err := cmp.Or(j.checkToken(in.Token), j.checkTerm(in.Stream.Datacenter, in.Term)); err != nil {
@@ -60,7 +60,7 @@ func (j *Job) closeAttempt(in *protocol.CloseStream) (*protocol.StreamClosed, er
 			j.config.Log().Error("counts do not fit", "stream", in.Stream.String(), "error", err)
 		}
 	}
-	if lost { // not when the request is repeated because its answer was lost
+	if lost { // not when the request is repeated because its response was lost
 		j.reportLoss(closing, why)
 	}
 	answer.Next, answer.Left = j.mayHaveSuccessor(in.Stream)

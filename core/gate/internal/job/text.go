@@ -10,7 +10,7 @@ import (
 // push.
 const (
 	maxReported = 1 << 10 // an error or a reason from a manager
-	maxMessage  = 4 << 10 // the reason for a state, which may combine several
+	maxMessage  = 4 << 10 // the reason for a state, which may combine several reasons
 )
 
 // CheckName returns an error for a name, given by a peer, that is empty or too long.

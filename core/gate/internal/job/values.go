@@ -13,15 +13,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
-// values are a job's context: what its completed workflows have provided, sorted by "workflow.name". The version
-// rises with each workflow that adds to it, and load.MaxValues bounds the size. A target is filled in once, here,
-// when its workflow is queued, so that all datacenters and all attempts use the same one.
+// values are a job's context: what its completed workflows have provided, sorted by "workflow.name". The version rises
+// with each workflow that adds to it, and load.MaxValues bounds the size. The gate substitutes the values into a
+// workflow's target once, when the workflow is queued, so that all datacenters and all attempts use the same target.
 type values struct {
 	version uint64
 	list    []load.Value
 }
 
-// add adds a value, unless the name is taken. It returns false for one that is invalid or too large: peers may send
+// add adds a value, unless the name is taken. It returns false for a value that is invalid or too large: peers may send
 // anything.
 func (v *values) add(workflow string, value load.Value) bool {
 	name := workflow + "." + value.Name
@@ -53,8 +53,8 @@ func (v *values) search(name string) (int, bool) {
 	})
 }
 
-// provide adds the values of a workflow that has completed everywhere: for each name, the value of the first
-// datacenter, by name, that has one.
+// provide adds the values of a workflow that has completed everywhere. If several datacenters provide a value of the
+// same name, the datacenter whose name sorts first wins.
 func (j *Job) provide(w *workflow) {
 	for _, datacenter := range slices.Sorted(slices.Values(j.spec.Datacenters)) {
 		_, x := j.shareOf(w.spec.Name, datacenter)

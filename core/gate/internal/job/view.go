@@ -14,13 +14,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// View is what others see of a job after a step. It does not change, and is safe for concurrent use.
+// View is a snapshot of a job after a step, for other tasks. It does not change, and is safe for concurrent use.
 type View struct {
 	Stage      Stage
-	Spec       *protocol.JobSpec // without requests
+	Spec       *protocol.JobSpec // without request definitions
 	AcceptedAt stats.Time
 	Awaited    []string           // datacenters that have run load of a job that has ended, and owe their results
-	Base       protocol.JobStatus // without what changes all the time; see Status
+	Base       protocol.JobStatus // without the fields that change continuously; see Status
 
 	lag      time.Duration
 	totals   *accounting.Totals
@@ -51,7 +51,7 @@ func (j *Job) View() *View {
 	return v
 }
 
-// Age returns how long before a time the job was accepted.
+// Age returns the time from the job's acceptance until now.
 func (v *View) Age(now stats.Time) time.Duration { return now.Sub(v.AcceptedAt) + v.lag }
 
 // Status returns the job's status with the present totals, at a time and a backpressure level.
@@ -104,7 +104,7 @@ func (j *Job) statusToPush() *protocol.JobStatus {
 
 func (j *Job) pushStatus() { j.push(protocol.Push{Status: j.statusToPush()}) }
 
-// pushFailed records a push of windows that is incomplete, if there is an error.
+// pushFailed records that a push of windows was incomplete. It does nothing if err is nil.
 func (j *Job) pushFailed(err error) {
 	if err != nil {
 		j.config.Note(fact.PushFailed{Job: j.id, Why: err.Error()})
@@ -123,7 +123,7 @@ func (j *Job) degrade(text string) {
 		return
 	}
 	j.unlisted++
-	j.degraded = slices.Concat(j.degraded[:maxDegraded-1], // earlier statuses still use the old slice
+	j.degraded = slices.Concat(j.degraded[:maxDegraded-1], // earlier statuses still use the previous slice
 		[]string{fmt.Sprintf("and %d more, which are not listed", j.unlisted)})
 }
 
@@ -154,8 +154,8 @@ func (j *Job) pushResult() {
 	j.push(protocol.Push{Final: r})
 }
 
-// plans returns what every shard was planned to do. A share without a split counts as one shard, all of which is
-// missing.
+// plans returns the planned load of every shard, which is one worker's part of a workflow. If a datacenter has never
+// split its share into shards, the share counts as one shard, whose load is all missing.
 func (j *Job) plans() (plans []stats.Plan) {
 	for w, x := range j.shares {
 		plan := stats.Plan{

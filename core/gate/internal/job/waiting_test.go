@@ -70,7 +70,7 @@ func (b *rig) deadlinesSent() (n int) {
 	return n
 }
 
-func TestManagersOfAWaitingJobAreRemindedOfItsDeadlineEveryHalfOfIt(t *testing.T) {
+func TestManagersOfAWaitingJobGetItsDeadlineTwicePerDeadline(t *testing.T) {
 	b := running(t, second)
 	b.wait(20 * time.Second)
 	b.complete()
@@ -175,7 +175,7 @@ func TestTheChangesOfAJobAreBounded(t *testing.T) {
 	require.ErrorContains(t, b.set(pause), "were changed 1024 times")
 }
 
-func TestRequestsAreUnknownIfThoseOfOneWorkflowAre(t *testing.T) {
+func TestPlannedRequestsAreUnknownIfTheyAreUnknownForOneWorkflow(t *testing.T) {
 	spec := goodPlan().Spec
 	spec.Workflows = append(spec.Workflows, spec.Workflows[0])
 	arrivals, requests := Planned(&spec)
@@ -194,7 +194,7 @@ func TestEveryStoredFieldIsRestored(t *testing.T) {
 	full := fieldtest.Full[Job](empty, Config{}, Effects{}, Now{}, protocol.WorkflowSpec{}, protocol.JobSpec{})
 	restored := &Job{accounting: empty}
 	require.NoError(t, wire.UnmarshalStored(wire.Marshal(full), restored))
-	// These follow from the plan, or only one gate knows them.
+	// These fields are not stored: they follow from the plan, or only one gate knows them.
 	w, x := &full.workflows[0], &full.workflows[0].shares[0]
 	w.spec, w.place, w.progress, x.job, x.datacenter, x.manager = nil, 0, progressMark{}, "", "", 0
 	full.id, full.spec, full.acceptedAt, full.stage, full.withheld, full.attendance = "", nil, 0, 0, false, attendance{}

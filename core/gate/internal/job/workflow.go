@@ -25,9 +25,9 @@ type workflow struct {
 	shares       []share
 
 	// Not stored.
-	spec     *protocol.WorkflowSpec // without requests
-	place    uint32                 // in the queue
-	progress progressMark           // of its load
+	spec     *protocol.WorkflowSpec // without request definitions
+	place    uint32                 // the workflow's position in the queue
+	progress progressMark           // the progress of the workflow's load
 }
 
 // Fields implements wire.Message.
@@ -47,7 +47,7 @@ func (w *workflow) Fields(c *wire.Coder) {
 // share is a workflow's part in one datacenter.
 type share struct {
 	involved bool            // its manager may have allocated cores for it
-	split    *protocol.Split // the manager's answer
+	split    *protocol.Split // how the manager has divided the share into shards, one for each worker
 	refused  string          // why it was not dispatched, once that is final
 	invalid  bool            // it was refused as invalid
 	attempts []uint64        // number of each shard's current attempt; empty until attempts are opened
@@ -181,8 +181,8 @@ func (j *Job) countsDown() bool {
 	return hasGivenUp && hasUndecided || j.isRunning()
 }
 
-// advance queues the workflows whose dependencies have completed, and skips those with a dependency that ended
-// otherwise.
+// advance queues the workflows whose dependencies have completed. It skips each workflow with a dependency that ended
+// without completing.
 func (j *Job) advance() (changed bool) {
 	var ready []int
 	for i, w := range j.all() {
@@ -205,7 +205,8 @@ func (j *Job) advance() (changed bool) {
 	return changed
 }
 
-// dependencies reports whether all workflows that w waits for have completed, or which one ended otherwise.
+// dependencies reports whether all workflows that w waits for have completed. broken is a dependency that ended without
+// completing.
 func (j *Job) dependencies(w *workflow) (complete bool, broken *workflow) {
 	complete = true
 	for _, name := range w.spec.After {

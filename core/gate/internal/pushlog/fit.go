@@ -14,7 +14,7 @@ import (
 const resultLimit = core.DefaultMessageLimit - 1<<14
 
 // fitResult removes details, but not the sums, until a job's result fits in one message: no client could receive a
-// larger one.
+// larger message.
 func fitResult(r *protocol.JobResult, limit int) {
 	for _, detail := range []struct {
 		name string

@@ -1,9 +1,9 @@
-// Package pushlog numbers a job's pushes and keeps the newest of them, so that a client can resume after the last one
-// that it received.
+// Package pushlog numbers a job's pushes, the messages to its clients, and keeps the newest of them. So a client can
+// resume after the last push that it received.
 //
-// The content of a number never changes. Clients that missed dropped pushes get a gap instead, with those of their
-// counts that no kept push carries. Pushes are kept encoded, as they are sent: that takes a twentieth of the memory.
-// Nothing here waits, or is safe for concurrent use.
+// The content of a push number never changes. A client that missed dropped pushes gets a gap instead, which has the
+// counts of the dropped windows that no kept push carries. Pushes are kept encoded, as they are sent: that takes a
+// twentieth of the memory. Nothing here waits, or is safe for concurrent use.
 package pushlog
 
 import (
@@ -20,7 +20,7 @@ type Log struct {
 	maxBytes  int
 	first     uint64 // number of kept[0]; numbers start at 1
 	kept      []loggedPush
-	bytes     int            // of the kept pushes, as size counts them
+	bytes     int            // the total size of the kept pushes; see loggedPush.size
 	missed    []missedWindow // windows in dropped pushes, by number
 	stored    stored
 }
@@ -43,9 +43,9 @@ const windowCountsSize = 320
 // size returns the approximate size of the push in memory, in bytes.
 func (p *loggedPush) size() int { return len(p.encoded) + len(p.windows)*windowCountsSize }
 
-// How many windows of dropped pushes are remembered, in one revision each: as many as take a sixteenth of the log's
-// bytes, and at least minMissed. Beyond that the oldest are forgotten, and a gap that begins so far back
-// understates its counts; the client sees from the totals by how much.
+// These constants bound how many windows of dropped pushes are remembered, in one revision each: as many as take a
+// sixteenth of the log's bytes, and at least minMissed. Beyond that the oldest are forgotten, and a gap that begins so
+// far back understates its counts; the client sees from the totals by how much.
 const (
 	missedShare = 16
 	minMissed   = 1024
@@ -115,7 +115,7 @@ func (l *Log) shrink(maxPushes, maxBytes int) {
 }
 
 // newest returns, for each window, the number of the last dropped push that had it. Earlier pushes are not needed: a
-// client that missed an earlier push has missed the last one, too.
+// client that missed an earlier push has missed the last push, too.
 func (l *Log) newest() map[int64]uint64 {
 	newest := map[int64]uint64{}
 	for _, m := range l.missed {
@@ -149,8 +149,8 @@ func (l *Log) Count(n, through uint64) int {
 	return int(through - n)
 }
 
-// After returns the pushes with numbers greater than n, in order: at least one when there is any, and at most
-// maxPushes, with at most maxBytes. When some of them were dropped, the first is a gap that names them.
+// After returns the pushes with numbers greater than n, in order: at most maxPushes, with at most maxBytes, but at
+// least one push if any exists. When some of them were dropped, the first push is a gap that names them.
 func (l *Log) After(n uint64, maxPushes, maxBytes int) Batch {
 	b := Batch{job: l.job, First: n + 1}
 	if n+1 < l.first {
@@ -176,8 +176,8 @@ func (l *Log) After(n uint64, maxPushes, maxBytes int) Batch {
 	return b
 }
 
-// gap lists the newest revision of each window in the lost pushes, unless a kept push carries a newer one. Where they
-// take more than maxBytes, the oldest are left out.
+// gap lists the newest revision of each window in the lost pushes, unless a kept push carries a newer revision. If the
+// windows take more than maxBytes, the oldest are left out.
 func (l *Log) gap(from, to uint64, maxBytes int) *protocol.Gap {
 	newest := l.newest()
 	for i := range l.kept {

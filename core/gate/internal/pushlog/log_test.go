@@ -52,7 +52,7 @@ func TestPushesAreNumberedFromOneWithoutHoles(t *testing.T) {
 	require.Len(t, l.kept, 2)
 }
 
-func TestAGapStandsForWhatFellOut(t *testing.T) {
+func TestAGapReplacesTheDroppedPushes(t *testing.T) {
 	l := New("j", 2, 1<<20)
 	for _, w := range []stats.Window{windowOf(1, 1), windowOf(2, 1), windowOf(1, 2), windowOf(3, 1),
 		windowOf(2, 2)} {
@@ -62,7 +62,8 @@ func TestAGapStandsForWhatFellOut(t *testing.T) {
 	require.Len(t, got, 3)
 	require.Equal(t, protocol.Push{Job: "j", Number: 3,
 		Gap: &protocol.Gap{From: 1, To: 3, Windows: []protocol.WindowCounts{
-			{K: 1, Revision: 2, Counts: stats.Counts{OK: 102}}, // 1.1 is older, 2.2 is kept
+			// Revision 1 of window 1 is superseded; window 2 is in a kept push.
+			{K: 1, Revision: 2, Counts: stats.Counts{OK: 102}},
 		}}}, got[0])
 	require.Equal(t, uint64(4), got[1].Number)
 	require.Equal(t, uint64(5), got[2].Number)
@@ -72,8 +73,8 @@ func TestAGapStandsForWhatFellOut(t *testing.T) {
 	require.Empty(t, read(t, &l, 99, 10), "a client that claims more than there is waits")
 }
 
-// Whatever a subscriber's position and however much it takes at a time: it gets every number once and in order, or
-// a gap that names it, and its windows end up the same as those of a subscriber that got every push.
+// Whatever a subscriber's position and however much it takes at a time, it gets every push number once and in order, or
+// a gap that names it. It ends up with the same windows as a subscriber that got every push.
 func TestEverySubscriberGetsEveryNumberOnceOrAGap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		bound := rapid.IntRange(1, 6).Draw(t, "bound")
@@ -132,7 +133,7 @@ func TestEverySubscriberGetsEveryNumberOnceOrAGap(t *testing.T) {
 
 func TestWhatIsRememberedOfLostPushesIsBounded(t *testing.T) {
 	l := New("j", 1, 1<<20)
-	for k := int64(1); k <= 2*minMissed+2; k++ { // one is kept, and one exceeds the bound
+	for k := int64(1); k <= 2*minMissed+2; k++ { // one push stays in the log, and one exceeds the bound
 		l.Add(&protocol.Push{Windows: []stats.Window{windowOf(k, 1)}})
 	}
 	gap := read(t, &l, 0, 1)[0].Gap
@@ -204,8 +205,8 @@ func TestAResultThatIsTooLargeForAMessageKeepsItsSums(t *testing.T) {
 	require.EqualValues(t, 9, r.Books.Sum.Planned)
 }
 
-// Whenever a log is stored, a restored one answers every client the same, gaps included, and has as many records as it
-// needs.
+// Whenever a log is stored, the restored log gives every client the same pushes and gaps, and has only the records that
+// it needs.
 func TestARestoredPushLogAnswersTheSame(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := New("j", rapid.IntRange(1, 6).Draw(t, "bound"), 1<<20)

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/fact"
 )
 
-// Add queues a start.
+// Add queues a start: a set of workflows that begin together.
 func (q *Queue) Add(s *Start) {
 	q.starts = append(q.starts, s)
 	q.Update()
@@ -21,7 +21,7 @@ func (q *Queue) Remove(s *Start) {
 	q.Update()
 }
 
-// Drop removes all starts of a job that is to start nothing more, and wakes them.
+// Drop removes all starts of a job that will start no further workflow, and wakes them.
 func (q *Queue) Drop(j *Job) {
 	q.starts = slices.DeleteFunc(q.starts, func(s *Start) bool {
 		if s.Job == j {

@@ -70,7 +70,7 @@ func TestAStartIsOvertakenOnlyAfterItsRequestWasRefused(t *testing.T) {
 	require.Equal(t, "d", begun(q))
 }
 
-func TestASharedTargetExcludesEachOfItsJobsOnceOneDoesNotShare(t *testing.T) {
+func TestATargetBecomesExclusiveOnceOneOfItsJobsDoesNotShare(t *testing.T) {
 	sharing, exclusive := &Job{ShareTarget: true}, &Job{}
 	c := claims{}
 	c.target("t", sharing)
@@ -124,7 +124,7 @@ func TestTheFirstJobsOfAllGroupsWaitBeforeTheSecondOnes(t *testing.T) {
 	for _, group := range "aaabbc" {
 		submit(string(group), 0, "x")
 	}
-	another := *q.starts[0] // A second start of one job takes no turn of its own.
+	another := *q.starts[0] // A job with two starts still gets only one turn in its group.
 	another.Nth = 1
 	q.Add(&another)
 	order := ""

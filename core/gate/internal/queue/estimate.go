@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Booking is what a job has for some time: cores in its datacenters, and its targets.
+// Booking is what a job occupies for some time: cores in its datacenters, and its targets.
 type Booking struct {
 	*Job
 	Cores       uint32        // in each datacenter
@@ -43,7 +43,7 @@ func estimateStarts(running, waiting []Booking, room func(string) Room) {
 	}
 }
 
-// fits reports whether a job can start at a time beside those that are booked.
+// fits reports whether a job can start at the given time beside the jobs that are booked.
 func (w *Booking) fits(at time.Duration, booked []Booking, room func(string) Room) bool {
 	used := map[string]uint32{}
 	for _, b := range booked {
@@ -66,9 +66,9 @@ func intersect(a, b []string) bool {
 	return slices.ContainsFunc(a, func(x string) bool { return slices.Contains(b, x) })
 }
 
-// StartsIn estimates, by id, the time until each job starts that has not run yet. waiting returns the booking of such a
-// job, and false for other jobs. Jobs that wait for an absent or too small datacenter get no estimate. A job whose
-// managers are being asked for cores keeps its estimate, since no cores may be free.
+// StartsIn estimates, by id, the time until each job starts that has not run yet. waiting returns the booking of a job
+// that has not run yet, and false for other jobs. Jobs that wait for an absent or too small datacenter get no estimate.
+// A job whose managers are being asked for cores keeps its estimate, since no cores may be free.
 func (q *Queue) StartsIn(running []Booking, waiting func(*Job) (Booking, bool)) map[string]time.Duration {
 	var queued []Booking
 	for _, s := range q.starts {

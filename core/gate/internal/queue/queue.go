@@ -1,18 +1,18 @@
-// Package queue decides which workflows of a gate are dispatched next. Nothing here waits, or is safe for concurrent
-// use.
+// Package queue decides which workflows of a gate are dispatched next. Its unit is a Start: workflows of one job that
+// begin together. Nothing here waits, or is safe for concurrent use.
 //
-// Starts are ordered: those that hold cores, or may, come first, then those of higher priority, then those of jobs
-// accepted earlier, then those that their job names first. Among jobs of equal priority, groups of clients take turns,
-// however many jobs one of them submits: the first jobs of all groups come before the second ones, beginning with the
+// Starts that hold cores, or may hold them, come first. The other starts are ordered by priority, then by when their
+// job was accepted, then by their position in the job. Among jobs of equal priority, groups of clients take turns,
+// however many jobs one group submits: the first jobs of all groups come before their second jobs, beginning with the
 // group that has waited longest since a start of its jobs got cores.
 //
 // A start cannot begin while one of its datacenters is absent or too small, or while a running job has one of its
-// targets; until then it delays no other. A start that can begin has its turn unless an earlier one that can begin,
-// too, needs one of its datacenters or targets. So a start that waits for room is overtaken only by higher priorities,
-// and once by each other group.
+// targets; until then it delays no other start. A start that can begin has its turn unless an earlier start that can
+// begin, too, needs one of its datacenters or targets. So a start that waits for free cores is overtaken only by higher
+// priorities, and once by each other group.
 //
-// A target belongs to a job from the start of its first workflow until the job has ended, exclusively unless both
-// jobs share.
+// A target belongs to a job from the start of its first workflow until the job has ended. Another job may use it at the
+// same time only if both jobs allow sharing.
 package queue
 
 import (
@@ -41,7 +41,7 @@ type Job struct {
 	Priority    uint32
 	Order       uint64 // the job's position in the order of acceptance
 	Datacenters []string
-	Targets     []string // of all its workflows
+	Targets     []string // the targets of all its workflows
 	ShareTarget bool
 }
 
@@ -50,7 +50,7 @@ type Start struct {
 	Job        *Job
 	Workflow   string // name of the first workflow
 	Nth        int    // position of Workflow in the job
-	Cores      uint32 // that it needs at once in each of the job's datacenters
+	Cores      uint32 // the cores that it needs at once in each of the job's datacenters
 	HoldsCores bool   // some datacenter has allocated cores, so later starts cannot overtake this start
 	Wake       func() // is called when its turn, or what it waits for, may have changed
 
@@ -59,12 +59,12 @@ type Start struct {
 	requested bool   // a datacenter was asked for cores and has not refused, so it may hold some
 	hasTurn   bool   // it is being dispatched
 	lacksRoom bool   // it has its turn, but a datacenter has no room
-	place     uint32 // in the queue, 1 is next; 0 if it does not wait
+	place     uint32 // position in the queue, 1 is next; 0 if it does not wait
 	why       wait
 	changed   bool // the last call of updateTurns changed more than its place
 }
 
-// Room is what a datacenter has, in use or not.
+// Room is the capacity of a datacenter, whether it is in use or not.
 type Room struct {
 	There bool // its manager accepts new work
 	Cores uint32
@@ -77,7 +77,7 @@ const (
 	waitNothing    wait = ""
 	waitDatacenter wait = "place"  // a datacenter is absent, or has too few cores
 	waitTarget     wait = "target" // another job has a target
-	waitTurn       wait = "turn"   // others come first
+	waitTurn       wait = "turn"   // other starts come first
 	waitRoom       wait = "room"   // it is first, but the cores are in use
 )
 
@@ -88,12 +88,13 @@ type hold struct {
 	shared bool
 }
 
-// updateTurns decides which starts have their turn, and what the others wait for. It returns the starts that have
+// updateTurns decides which starts have their turn, and what the other starts wait for. It returns the starts that have
 // changed, and the targets that were taken.
 func (q *Queue) updateTurns() (changed []*Start, taken []hold) {
 	q.rank()
 	slices.SortStableFunc(q.starts, before)
-	running, earlier := claims{}, claims{} // earlier: of the starts before s that have their turn or wait for it
+	// Earlier has the claims of the starts before s that have or await their turn.
+	running, earlier := claims{}, claims{}
 	for _, h := range q.holds {
 		running.target(h.target, h.job)
 	}
@@ -220,7 +221,7 @@ type claims map[string]claim
 type claim struct {
 	job     *Job
 	several bool
-	shared  bool // all of them share
+	shared  bool // all of the jobs allow sharing
 }
 
 func datacenterKey(datacenter string) string { return "datacenter " + datacenter }
@@ -245,8 +246,8 @@ func (c claims) target(target string, j *Job) {
 	c[target] = before
 }
 
-// excludes reports whether j must not use a target because of the jobs that have it: they are not only j itself,
-// and not all of them share it with j.
+// excludes reports whether j must not use a target because other jobs have it. j may use the target if only j itself
+// has it, or if j and all of those jobs allow sharing.
 func (c claims) excludes(target string, j *Job) bool {
 	held, known := c[target]
 	return known && (held.several || held.job != j) && !(held.shared && j.ShareTarget)

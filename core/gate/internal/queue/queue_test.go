@@ -11,7 +11,7 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// line returns a start of a job of its own.
+// line returns the only start of a new job.
 func line(order uint64, priority uint32, cores uint32, datacenters ...string) *Start {
 	j := &Job{ID: string(rune('a' + order)), Order: order, Priority: priority, Datacenters: datacenters}
 	return &Start{Job: j, Workflow: "wf", Cores: cores, Wake: func() {}}
@@ -45,7 +45,7 @@ func TestStartsGoByPriorityAndThenByAcceptance(t *testing.T) {
 	}
 }
 
-func TestWhatWaitsForRoomIsNotOvertaken(t *testing.T) {
+func TestAStartThatWaitsForCoresIsNotOvertaken(t *testing.T) {
 	large, small, elsewhere := line(0, 0, 4, "x", "y"), line(1, 0, 1, "y"), line(2, 0, 1, "z")
 	large.lacksRoom = true
 	q := roomy(large, small, elsewhere)
@@ -55,7 +55,7 @@ func TestWhatWaitsForRoomIsNotOvertaken(t *testing.T) {
 	require.Equal(t, []uint32{1, 2, 0}, []uint32{large.place, small.place, elsewhere.place})
 }
 
-func TestWhatCannotGoHoldsNobodyUp(t *testing.T) {
+func TestAStartThatCannotBeginBlocksNoOtherStart(t *testing.T) {
 	absent, large, small := line(0, 0, 1, "x", "gone"), line(1, 0, 9, "x"), line(2, 0, 1, "x")
 	q := roomy(absent, large, small)
 	q.Room = func(dc string) Room { return Room{There: dc != "gone", Cores: 4} }
@@ -64,7 +64,7 @@ func TestWhatCannotGoHoldsNobodyUp(t *testing.T) {
 	require.Equal(t, []wait{waitDatacenter, waitDatacenter, waitNothing}, []wait{absent.why, large.why, small.why})
 }
 
-func TestOneThatHoldsCoresIsNotOvertakenAndOneThatDoesNotIs(t *testing.T) {
+func TestOnlyAStartWithoutCoresCanBeOvertaken(t *testing.T) {
 	for _, firm := range []bool{true, false} {
 		low, high := line(0, 0, 1, "x"), line(1, 9, 1, "x")
 		q := roomy(low)
@@ -77,7 +77,7 @@ func TestOneThatHoldsCoresIsNotOvertakenAndOneThatDoesNotIs(t *testing.T) {
 	}
 }
 
-func TestATargetIsOneJobsUnlessBothShare(t *testing.T) {
+func TestATargetIsExclusiveUnlessBothJobsShareIt(t *testing.T) {
 	for _, c := range []struct {
 		first, second bool
 		both          bool
@@ -100,8 +100,9 @@ func TestATargetIsOneJobsUnlessBothShare(t *testing.T) {
 	}
 }
 
-// Whatever is added and removed: a start that has begun never competes with an earlier one that could begin, places
-// count the starts that wait, and no target belongs to two jobs that do not share it.
+// Whatever is added and removed, three properties hold. A start that has begun never competes with an earlier start
+// that could begin. Queue positions count only the starts that wait. No target belongs to two jobs that do not share
+// it.
 func TestTheQueueKeepsItsOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q, order := roomy(), uint64(0)
@@ -158,7 +159,7 @@ func TestTheQueueKeepsItsOrder(t *testing.T) {
 	})
 }
 
-// However many wait, each is judged by what it needs itself.
+// The cost of checking one start does not depend on how many other starts wait.
 func BenchmarkAQueueOfThousands(b *testing.B) {
 	q := roomy()
 	for i := range 5000 {
@@ -182,7 +183,7 @@ func submitter(q *Queue) func(owner string, priority uint32, datacenter string) 
 	}
 }
 
-// One owner submits many jobs, and others come later: they do not wait for all of them.
+// One owner submits many jobs. Owners that come later do not wait for all of those jobs.
 func TestOwnersOfEqualPriorityTakeTurns(t *testing.T) {
 	q := roomy()
 	submit := submitter(q)

@@ -19,7 +19,7 @@ func (q *Queue) Of(j *Job) (starts []*Start, hasTarget bool) {
 // Rules check the order that the package's comment promises.
 type Rules struct {
 	*duty.Rules
-	withoutCores []*Start // at the last check
+	withoutCores []*Start // the starts that had no cores at the last check
 	served       []string // groups, in the order in which they last got cores
 }
 
@@ -59,7 +59,7 @@ func (r *Rules) check(q *Queue) {
 	}
 }
 
-// checkOrder checks a job that has its turn while another one waits for the same cores.
+// checkOrder checks a job that has its turn while another job waits for the same cores.
 func (r *Rules) checkOrder(q *Queue, begins, waits *Job) {
 	if begins.Priority < waits.Priority {
 		r.FailAs(inTurn, "a higher priority starts first", "job %s with priority %d starts before job %s with %d",

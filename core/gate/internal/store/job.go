@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// The keys of a job's records, after jobRecords and its id.
+// These are the suffixes of the keys of a job's records. Each key begins with jobRecords and the job's id.
 const (
 	planRecord  = "/plan"
 	stateRecord = "/state"
@@ -27,7 +27,7 @@ const (
 type state struct {
 	at      stats.Time // by the job's clock
 	encoded []byte     // the job.Job
-	number  uint64     // of the checkpoint
+	number  uint64     // the number of the checkpoint
 }
 
 // Fields implements wire.Message.
@@ -37,17 +37,17 @@ func (s *state) Fields(c *wire.Coder) {
 	c.Uint64(3, &s.number)
 }
 
-// Job is what the ledger has of a job.
+// Job tracks which records of a job the ledger has.
 type Job struct {
-	Number uint64 // of the last checkpoint
+	Number uint64 // the number of the last checkpoint
 
 	key    Key
 	plan   []byte // the encoded job.Plan; nil once the ledger has it
-	digest uint64 // of the state that was written last
+	digest uint64 // the hash of the state that was written last
 	marked bool   // the ledger has its changedRecord
 }
 
-// NewJob returns what the ledger has of a job that was just accepted: nothing.
+// NewJob returns the Job for a job that was just accepted, and has no records yet.
 func NewJob(id string, plan *job.Plan) *Job {
 	return &Job{key: KeyOf(id, plan), plan: wire.Marshal(plan)}
 }
@@ -72,7 +72,7 @@ func (s *Job) Checkpoint(j *job.Job, now stats.Time) (changes []ledger.Change) {
 	return s.appendPushes(changes, pushes)
 }
 
-// Removal returns the changes that remove the job. Its key stays until it expires.
+// Removal returns the changes that remove the job. Its idempotency key stays until it expires.
 func (s *Job) Removal(j *job.Job) []ledger.Change {
 	prefix := jobRecords + s.key.Job
 	changes := []ledger.Change{
@@ -98,12 +98,12 @@ func (s *Job) appendPushes(changes []ledger.Change, pushes []pushlog.Record) []l
 // Found is the records of one job, as they were read.
 type Found struct {
 	ID    string
-	Plan  job.Plan // without a key if it is missing
-	Bytes int      // of all records
+	Plan  job.Plan // Plan.Key is empty if the plan's record is missing
+	Bytes int      // the size of all records
 
 	state  state
 	pushes []pushlog.Record // ascending
-	err    error            // of the first record that cannot be read
+	err    error            // the error of the first record that cannot be read
 }
 
 func (f *Found) add(record string, value []byte) error {

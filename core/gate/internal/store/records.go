@@ -38,7 +38,7 @@ func (g *Gate) Change() ledger.Change { return ledger.Change{Key: gateRecord, Va
 // Key is an idempotency key. It gets a record of its own when its job is forgotten.
 type Key struct {
 	Job               string
-	Digest            uint64 // of the submission
+	Digest            uint64 // the hash of the submission
 	Name, Owner, Team string // as in job.Plan
 }
 
@@ -67,11 +67,11 @@ func (k *Key) record() string {
 // Removal returns the change that removes the key.
 func (k *Key) Removal() ledger.Change { return ledger.Change{Key: k.record(), Delete: true} }
 
-// Leader is the record of which process leads a datacenter, and which ones did.
+// Leader records which manager process leads a datacenter, and which processes led it before.
 type Leader struct {
 	Term        uint64 // counts how often another process began to lead
 	Boot        uint64
-	Place       string        // empty in ledgers of the first release
+	Place       string        // the manager's machine and address; empty in ledgers of the first release
 	GateTimeout time.Duration // how long the manager keeps responding to workers while no gate responds
 	Displaced   []uint64      // boot ids of the managers that it replaced
 	Earlier     time.Duration // how long displaced managers may still respond to workers, from this write on
@@ -100,7 +100,7 @@ func RemoveLeader(datacenter string) ledger.Change {
 // Contents is what a ledger has.
 type Contents struct {
 	Gate    Gate               // zero in a new ledger
-	Keys    []Key              // of jobs that are forgotten
+	Keys    []Key              // the idempotency keys of jobs that are forgotten
 	Leaders map[string]*Leader // by datacenter
 	Jobs    []*Found           // by id
 }

@@ -27,7 +27,7 @@ const retryInterval = time.Second
 // is stored at once, and nothing fails.
 type Writer struct {
 	Token  uint64 // the fencing token that Ledger.Claim returned
-	Shared bool   // other gates may claim the ledger, without this one knowing
+	Shared bool   // other gates may claim the ledger without this gate's knowledge
 
 	env    core.Env
 	ledger ledger.Ledger
@@ -37,7 +37,7 @@ type Writer struct {
 
 	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	waiting  []checkpoint
-	err      error         // of the last commit, or errHangs
+	err      error         // the error of the last commit, or errHangs
 	failedAt core.Instant  // when err was first set
 	outages  time.Duration // for how long the ledger could not be written, before the last success
 	overdue  bool          // the current changes have waited for maxHang
@@ -46,7 +46,8 @@ type Writer struct {
 	latest   Outage        // the last outage that has ended
 }
 
-// Outage is a time in which changes waited for a ledger that failed or hung. It begins with their first commit.
+// Outage is an interval in which changes waited for a ledger that failed or hung. It begins with the first attempt to
+// commit them.
 type Outage struct {
 	From, Until core.Instant
 	Ongoing     bool
@@ -78,7 +79,7 @@ func Claim(ctx context.Context, env core.Env, l ledger.Ledger) (*Writer, error) 
 	return w, err
 }
 
-// Put queues changes to be applied atomically, after all earlier ones, and then calls done if it is not nil. Without
+// Put queues changes to be applied atomically, after all earlier changes, and then calls done if it is not nil. Without
 // changes, Put only confirms that no other gate has claimed the ledger. Only a shared ledger needs a write for that.
 func (w *Writer) Put(changes []ledger.Change, done func()) {
 	if w == nil || len(changes) == 0 && !w.Shared {
@@ -94,7 +95,7 @@ func (w *Writer) Put(changes []ledger.Change, done func()) {
 	w.signal.Notify()
 }
 
-// Failure returns why the ledger cannot be written now, or nil, and for how long it could not be so far, in all.
+// Failure returns the total duration of the ledger's outages so far, and why the ledger cannot be written now, or nil.
 func (w *Writer) Failure() (outage time.Duration, err error) {
 	if w == nil {
 		return 0, nil
@@ -130,7 +131,7 @@ func (w *Writer) IsOverdue() bool {
 	return w.overdue
 }
 
-// LatestOutage returns the present outage, or else the last one. It returns false if there has been none.
+// LatestOutage returns the present outage, or else the last outage. It returns false if there has been no outage.
 func (w *Writer) LatestOutage() (Outage, bool) {
 	if w == nil {
 		return Outage{}, false
@@ -212,8 +213,8 @@ func (w *Writer) watch(ctx context.Context, failing func()) {
 	}
 }
 
-// checkHang records that the current changes are overdue, and a commit that hangs as a failure. It returns when to
-// check again.
+// checkHang records whether the current changes are overdue. If their commit hangs, it records that as a failure. It
+// returns when to check again.
 func (w *Writer) checkHang() (wait time.Duration, overdue, hangs bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
