@@ -51,7 +51,7 @@ type Message struct {
 	Peer *Peer
 }
 
-// Peer is who a certificate was issued to. Unlike the name of a node, a peer cannot choose it.
+// Peer is the subject of a certificate. A process can choose its node name, but not its Peer.
 type Peer struct{ Name, Role string }
 
 // String returns the role and the name.

@@ -31,7 +31,7 @@ func TestOperationsOfSignal(t *testing.T) {
 	ops.Check(t, func() core.Signal { return realEnv(t).NewSignal() }, core.Signal.Notify, ops.Once(core.Signal.Wait))
 }
 
-// A mailbox has one owner, which takes.
+// A mailbox has one owner, and only the owner takes values.
 func TestOperationsOfMailbox(t *testing.T) {
 	need.Long(t)
 	type mailbox = core.Mailbox[int]

@@ -13,9 +13,10 @@ import "context"
 type Rules interface {
 	// Assert fails the run unless an invariant holds. The name identifies the failure, so it must be constant.
 	Assert(holds bool, name string)
-	// AfterStep has check called after each step of any task of the node.
+	// AfterStep registers check to be called after each step of any task of the node.
 	AfterStep(check func())
-	// BeforeSleep has check called whenever the loop begins to sleep. It is for state that only the loop changes.
+	// BeforeSleep registers check to be called whenever the loop (see NewRules) begins to sleep. It is for state that
+	// only the loop changes.
 	BeforeSleep(check func())
 	// Owe incurs an obligation. It is checked after each step of the node, until it is done.
 	Owe(Obligation)
@@ -23,8 +24,9 @@ type Rules interface {
 	Runs(task string) bool
 	// Awake reports whether the loop has not begun to sleep, or has been notified since.
 	Awake() bool
-	// WakesBy reports whether the loop is awake, or its timer ends at most 2 ms after an instant, or after now if that
-	// is later. The timer counts from when the loop last woke, because it may have read the clock then.
+	// WakesBy reports whether the loop is awake, or will be woken by its timer at most 2 ms after the given instant. An
+	// instant in the past counts as now. The timer counts from when the loop last woke, because the loop may have read
+	// the clock then.
 	WakesBy(Instant) bool
 	// AllowSpuriousWakeUps declares that the loop checks everything again, whatever has woken it, and postpones nothing
 	// without a timer. See sim.Config.SpuriousWakeUps.

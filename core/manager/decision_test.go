@@ -58,7 +58,7 @@ func TestCoresAreAllocatedAllOrNothingAndNeverOverWhatIsFree(t *testing.T) {
 	})
 }
 
-func TestAWorkersHealthByItsSilence(t *testing.T) {
+func TestAWorkersHealthFollowsFromTheTimeSinceItsHeartbeat(t *testing.T) {
 	c := DefaultConfig() // suspected 3 s, dead 10 s, grace 5 s, margin 10 %
 	for _, s := range []struct {
 		silence time.Duration
@@ -83,6 +83,7 @@ func TestAWorkersHealthByItsSilence(t *testing.T) {
 	}
 }
 
+// The hint is the newest window that all attempts have reported completely: see job.completeThrough.
 func TestAHintIsOfWhatEveryAttemptHasReported(t *testing.T) {
 	running := func(through int64) *attempt { return &attempt{reported: someEntries, through: through} }
 	final := func(through int64) *attempt {
@@ -120,7 +121,7 @@ func TestAHintIsOfWhatEveryAttemptHasReported(t *testing.T) {
 	}
 }
 
-func TestReportsWaitForCompanyButFinalOnesDoNot(t *testing.T) {
+func TestReportsAreBatchedUnlessOneIsFinal(t *testing.T) {
 	one := []protocol.Report{{}}
 	for _, c := range []struct {
 		name   string
@@ -138,7 +139,7 @@ func TestReportsWaitForCompanyButFinalOnesDoNot(t *testing.T) {
 	require.Equal(t, 0.25, (&buffer{entries: 16}).fill(Config{RelayBuffer: 64}))
 }
 
-func TestHowAShareEndedFromItsAttempts(t *testing.T) {
+func TestASharesResultFollowsFromItsAttempts(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		ends  []protocol.EndState
@@ -219,7 +220,7 @@ func TestTheWorkerWithTheMostFreeCoresTakesOver(t *testing.T) {
 	require.Nil(t, all[3:].spare(0))
 }
 
-func TestALaterAttemptRunsWhatIsLeftWhenItIsAsked(t *testing.T) {
+func TestASuccessorRunsThePlanFromTheTimeOfItsRequest(t *testing.T) {
 	j := &job{}
 	j.extend(100 * second)
 	first := stats.Stream{Attempt: 1}
@@ -288,7 +289,7 @@ func TestWorkGoesToWorkersThatUnderstandIt(t *testing.T) {
 	require.Nil(t, all.tooOld(8, 0))
 }
 
-func TestSuspectedFitsTheOtherTimesUnlessItIsSet(t *testing.T) {
+func TestTheDefaultOfSuspectedFitsTheOtherTimeouts(t *testing.T) {
 	for _, seconds := range [][3]time.Duration{{1, 10, 3}, {1, 2, 2}, {5, 30, 15}, {5, 12, 12}} {
 		c := DefaultConfig()
 		c.Datacenter, c.Gate, c.GateTimeout = "a", "gate:1", time.Minute

@@ -8,8 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// former is a worker process that was given up. It may still run, and may return, unless another process has taken its
-// name: the newest registration of a name wins, and an older process must not take the name back.
+// former is a worker process that the manager has given up. It may still run, and may register again, unless another
+// process has taken its name: the newest registration of a name wins, and a displaced process must not take the name
+// back.
 type former struct {
 	name        string
 	incarnation uint64
@@ -33,7 +34,7 @@ func (m *Manager) rivalOf(name string, incarnation uint64) uint64 {
 	return 0
 }
 
-// displaceOthers gives up the registered worker with this name if it is another incarnation. It marks all former
+// displaceOthers gives up the registered worker with this name if it is another incarnation. It marks all previous
 // incarnations of the name as displaced, so that they are refused.
 func (m *Manager) displaceOthers(name string, incarnation uint64) {
 	if x := m.members.find(name); x != nil && x.incarnation != incarnation {
@@ -76,7 +77,7 @@ func (m *Manager) refuseDisplaced(name string, incarnation uint64) error {
 }
 
 // stoppedBy returns when an attempt's worker has certainly stopped it if its heartbeats are no longer acknowledged. An
-// unknown worker got its last response from another manager, before this one led.
+// unknown worker got its last response from another manager, before this manager became the leader.
 func (m *Manager) stoppedBy(a *attempt) core.Instant {
 	answered, isKnown := m.leadsSince, true
 	if x := m.workerOf(a); x != nil {

@@ -4,7 +4,7 @@
 //	standing.go   the states of a manager towards the gate, and their transitions
 //	attempt.go    the states of an attempt, and their transitions
 //	health.go     registers workers, tracks their heartbeats, gives them up
-//	displaced.go  refuses older processes of a worker's name
+//	displaced.go  refuses worker processes whose name a newer process has taken
 //	dispatch.go   splits a share over workers, and opens it for the gate
 //	run.go        runs an attempt
 //	relay.go      relays reports to the gate unmerged, and marks to the workers
@@ -12,7 +12,7 @@
 //	successor.go  has another worker run the remainder of a closed attempt
 //	adopt.go      adopts the jobs of an earlier manager
 //	standby.go    waits while another manager leads the datacenter
-//	sync.go       waits until these are complete; stops load that belongs to no job
+//	sync.go       waits until all adoptions are complete; stops load that belongs to no job
 //	extend.go     extends deadlines
 //	change.go     passes changes of plans on to the workers
 //	leave.go      shuts the manager down

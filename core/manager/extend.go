@@ -23,8 +23,8 @@ func (m *Manager) extend(_ core.Address, in *protocol.Extend, r rpc.Responder) {
 	})
 }
 
-// extendJob moves the deadline of a job, if it is later, and sends it to the job's workers. Whichever message brings a
-// deadline first has to do that, because the next one changes nothing.
+// extendJob moves the deadline of a job, if it is later, and sends it to the job's workers. Call it for every message
+// that carries a deadline: only the first message with a new deadline causes it to be sent.
 func (m *Manager) extendJob(j *job, left time.Duration) {
 	if j.extend(m.env.Now().Add(left)) && !j.ended() {
 		for _, x := range m.running(j) {

@@ -48,7 +48,7 @@ func TestAJobKeepsItsCoresUntilItsLoadHasEnded(t *testing.T) {
 	})
 }
 
-// A worker stops reporting how its load ended when nobody has answered it for its retention.
+// A worker stops reporting how its load ended after its retention period without a response.
 func TestAWorkerIsAskedHowItsLoadEnded(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 2)
@@ -95,7 +95,8 @@ func TestAShareThatIsOpenedAfterTheEndIsClosed(t *testing.T) {
 	})
 }
 
-// The result allows for requests of a worker that may have run the attempt. One that refused it has sent none.
+// A result allows for uncounted requests of a worker that may have run the attempt. A worker that refused the attempt
+// has sent no requests.
 func TestAWorkerThatRefusedAnAttemptSentNothing(t *testing.T) {
 	for _, c := range []struct {
 		refusal   error
@@ -116,8 +117,8 @@ func TestAWorkerThatRefusedAnAttemptSentNothing(t *testing.T) {
 	}
 }
 
-// The gate may report the end of a job to a new manager before it hands the job over. The manager may also have
-// forgotten that, if the gate could not write its ledger for long: then the gate says so again.
+// The gate may report the end of a job to a new manager before it hands the job over. If the gate cannot write its
+// ledger for a long time, the manager may forget that report, so the adoption also says that the job has ended.
 func TestAJobThatIsAdoptedAfterItsEndHasAResult(t *testing.T) {
 	ended := protocol.Running{Ended: true, State: protocol.EndStopped}
 	playAll(t, stage{late: true, adopt: []string{"j"}, running: ended}, func(r *check.Run, s *stage) {
@@ -146,7 +147,7 @@ func TestAJobThatIsAdoptedAfterItsEndHasAResult(t *testing.T) {
 	})
 }
 
-// While the gate's disk is full, it does not answer the registration of a new manager.
+// While the gate's disk is full, it does not respond to the registration of a new manager.
 func TestAManagerWithoutAnAnswerOfTheGateStopsLoad(t *testing.T) {
 	playAll(t, stage{late: true, unanswered: true}, func(r *check.Run, s *stage) {
 		hello := workerHello("w", 1, 2)
@@ -161,7 +162,7 @@ func TestAManagerWithoutAnAnswerOfTheGateStopsLoad(t *testing.T) {
 	})
 }
 
-// A gate that has forgotten its manager takes some time to know it again.
+// If the gate has forgotten its manager, the new registration may take some time.
 func TestAManagerThatRegistersAgainStopsLoad(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
@@ -175,8 +176,8 @@ func TestAManagerThatRegistersAgainStopsLoad(t *testing.T) {
 	})
 }
 
-// The requests to run a job and to end it can arrive together. The worker must still be asked how that ended: nothing
-// else frees its cores.
+// The requests to run a job and to end it can arrive together. The worker must still be asked how its attempt ended:
+// nothing else frees its cores.
 func TestAJobThatEndsBeforeItsWorkerIsAskedFreesItsCores(t *testing.T) {
 	ended := protocol.Running{Ended: true, State: protocol.EndStopped}
 	simtest.CheckWith(t, simtest.Options{Seeds: 200}, func(r *check.Run) {

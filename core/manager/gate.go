@@ -24,7 +24,7 @@ type gateLink struct {
 	failed       int // calls since the last response
 }
 
-// gateLoop registers at the gate and sends it heartbeats, at an interval and whenever the level changes.
+// gateLoop registers at the gate and sends it heartbeats, at an interval and whenever the backpressure level changes.
 func (m *Manager) gateLoop() {
 	gate := gateLink{answeredAt: m.bootAt}
 	for m.ctx.Err() == nil {

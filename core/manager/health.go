@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// register registers a worker. A worker that returns with another incarnation continues nothing: the attempts of
-// the earlier one are given up at once.
+// register registers a worker. If the worker returns with another incarnation, the attempts of its previous incarnation
+// are given up at once.
 func (m *Manager) register(_ core.Address, in *protocol.WorkerHello, r rpc.Responder) {
 	if in.Worker == "" || in.Incarnation == 0 || in.Cores == 0 || in.Cores > maxCores {
 		r.Fail(rpc.Errorf(rpc.Invalid, "worker %q, incarnation %d, %d cores", in.Worker, in.Incarnation,
@@ -29,8 +29,8 @@ func (m *Manager) register(_ core.Address, in *protocol.WorkerHello, r rpc.Respo
 	m.registrations.Answer(r, func() { m.admit(in, r, 0) })
 }
 
-// admit decides on a registration. outlived is the incarnation that had the name when the sender was last known to be
-// alive, or 0. The sender displaces no other process before it has responded to a ping.
+// admit accepts or refuses a registration. A sender must respond to a ping before it displaces another process of its
+// name. outlived is the incarnation that had the name when that ping was sent, or 0 before the ping.
 func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint64) {
 	if err := m.refuse(in.Worker, in.Incarnation, in.Several); err != nil {
 		m.sendStops(r.Caller())
@@ -61,7 +61,7 @@ func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint
 	x.arrival.Store(&jobclock.Arrival{Stamp: in.Stamp, At: m.env.Now()})
 	m.recordHeartbeat(x, r.Caller(), in.Wall, in.Leaving)
 	if known {
-		// Ask about attempts that the worker no longer runs: it may have reported their end to a former leader.
+		// Ask about attempts that the worker no longer runs: it may have reported their end to a previous leader.
 		m.resume(x, in.Streams)
 	} else {
 		m.resume(x, nil)
@@ -104,8 +104,8 @@ func (m *Manager) heartbeat(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.
 	})
 }
 
-// refuse returns why a worker's registration or heartbeat is refused, or nil. A member that is refused because
-// this manager has no gate is alive all the same: what it has measured must count once the gate is back.
+// refuse returns why a worker's registration or heartbeat is refused, or nil. A member that is refused because this
+// manager has no gate still counts as alive, because its measurements must be accepted once the gate is back.
 func (m *Manager) refuse(worker string, incarnation uint64, several bool) error {
 	if err := m.refuseWorkers(several); err != nil {
 		m.callers.add(m.env.Now(), m.config.Heartbeat)
@@ -213,13 +213,13 @@ func (m *Manager) giveUp(x *member, why string) {
 	m.members = slices.DeleteFunc(m.members, func(y *member) bool { return y == x })
 }
 
-// levelNow returns the level in force: the maximum of the relay buffer's, the external pressure's and the gate's.
+// levelNow returns the backpressure level: the highest of the relay buffer's, the external pressure's and the gate's.
 func (m *Manager) levelNow() backpressure.Level {
 	return max(m.gauge.Level(), m.pressure.Level(), m.gateLevel)
 }
 
-// publish stores level and cores where the gate task reads them. A higher level is sent to gate and workers at
-// once, a lower one to the gate at once and to the workers with their next heartbeat.
+// publish stores the backpressure level and the core counts where the gate task reads them. The gate gets a new level
+// at once. Workers get a higher level at once, and a lower level with their next heartbeat.
 func (m *Manager) publish() {
 	m.updateGauge(&m.gauge, "relay", m.relay.fill(m.config))
 	if m.config.ExtraFill != nil {
@@ -231,7 +231,7 @@ func (m *Manager) publish() {
 	m.workers.set(m.members)
 	cores, free := m.members.capacity()
 	if before := m.cores.Swap(cores); before != cores {
-		m.wakeGate.Notify() // jobs may wait for just these
+		m.wakeGate.Notify() // queued jobs may be waiting for these cores
 	}
 	if before := m.free.Swap(free); before < free {
 		m.wakeGate.Notify()

@@ -21,11 +21,12 @@ type job struct {
 	token    uint64
 	term     uint64 // the manager's term when it took the job
 	gateBoot uint64
-	windows  stats.Config                // set before it has a share, since the tasks that start attempts read it
+	// windows is set before the first share is added, since the tasks that start attempts read it.
+	windows  stats.Config
 	deadline atomic.Int64                // core.Instant; it may be extended while tasks start the job's attempts
 	state    atomic.Uint32               // jobActive, jobEnded or jobForgotten; other tasks read it, too
-	timing   atomic.Pointer[timing]      // set before it has a share
-	owner    atomic.Pointer[stops.Owner] // nil if only its end is known
+	timing   atomic.Pointer[timing]      // set before the first share is added
+	owner    atomic.Pointer[stops.Owner] // nil if the manager knows only that the job has ended
 	shares   []*share
 
 	partial bool // the gate is still sending shares that an earlier manager had
@@ -37,7 +38,7 @@ type job struct {
 	endedAt   core.Instant
 	queryAt   core.Instant // once the job has ended: when to ask workers again how its attempts ended
 	hinted    bool
-	hint      int64 // the last "complete through" that was sent
+	hint      int64 // the last result of completeThrough that was sent to the gate
 }
 
 // The states of a job.
@@ -55,12 +56,12 @@ type share struct {
 	job      *job
 	workflow protocol.WorkflowSpec
 	split    protocol.Split
-	attempts []*attempt // the current one of each shard; they may run once opened
+	attempts []*attempt // the current attempt of each shard; they may run once opened
 	opened   bool
 	measure  *measured.Rule // set when it is opened, before any task starts its attempts
 	result   statement
-	changes  atomic.Pointer[[]load.Change] // of its plan; they may grow while tasks start its attempts
-	givenUp  atomic.Bool                   // by the gate: its load must stop
+	changes  atomic.Pointer[[]load.Change] // changes of the plan; may grow while tasks start attempts
+	givenUp  atomic.Bool                   // the gate has given up the share, so its load must stop
 }
 
 // silence is how long a worker may run an attempt of the share without an acknowledged heartbeat. A share keeps the
@@ -117,7 +118,8 @@ func (j *job) extend(deadline core.Instant) bool {
 	return later
 }
 
-// keepOpen keeps a request for a share that is yet to be adopted, unless one with more changes is kept.
+// keepOpen stores an Open request for a share that is yet to be adopted, unless a request with more changes is already
+// stored.
 func (j *job) keepOpen(in *protocol.Open) {
 	i := slices.IndexFunc(j.earlyOpens, func(o *protocol.Open) bool { return o.Workflow == in.Workflow })
 	if i < 0 {

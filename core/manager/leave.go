@@ -30,7 +30,7 @@ func (m *Manager) leave(now core.Instant) {
 }
 
 // waitsFor describes what the shutdown waits for: shares whose result the gate lacks, then reports, and then the
-// heartbeat by which the gate tells a shutdown from a crash. It is empty when there is nothing.
+// heartbeat that lets the gate distinguish a shutdown from a crash. It returns "" when nothing is left.
 func (m *Manager) waitsFor(now core.Instant) string {
 	shares := 0
 	for _, j := range m.jobs {

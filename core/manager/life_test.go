@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// certain is when a worker without answered heartbeats has certainly stopped: dead + grace + margin.
+// certain is the time after which a worker without acknowledged heartbeats has certainly stopped: dead + grace +
+// margin.
 const certain = 16500 * time.Millisecond
 
 // playAll plays a script under several seeds, from a copy of the given stage.
@@ -46,7 +47,7 @@ func TestASuccessorSkipsTheTimeThatAGateHasLost(t *testing.T) {
 	})
 }
 
-func TestAnotherWorkerRunsWhatALostOneLeft(t *testing.T) {
+func TestAnotherWorkerRunsTheRemainderOfALostWorker(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.second(4)
 		s.start("j", 2) // one core each: the script sees both as shard 0
@@ -89,7 +90,7 @@ func TestAnAttemptThatIsHandedOverGoesOnAtOnce(t *testing.T) {
 	})
 }
 
-func TestAWorkersNameIsItsNewestProcess(t *testing.T) {
+func TestAWorkersNameBelongsToItsNewestProcess(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(2 * time.Second)
@@ -116,7 +117,7 @@ func TestAWorkersNameIsItsNewestProcess(t *testing.T) {
 	})
 }
 
-func TestARestWaitsForRoomAndAsLongAsSomethingIsLeft(t *testing.T) {
+func TestARemainderWaitsForAWorkerUntilItsPlanEnds(t *testing.T) {
 	playAll(t, stage{next: true, left: 20 * time.Second}, func(r *check.Run, s *stage) {
 		arrives := check.Draw(r, "a worker comes in time", true, false)
 		s.start("j", 1)
@@ -145,7 +146,7 @@ func TestARestWaitsForRoomAndAsLongAsSomethingIsLeft(t *testing.T) {
 	})
 }
 
-func TestWhatTheGateDoesNotOpenIsLost(t *testing.T) {
+func TestARemainderThatTheGateDoesNotOpenIsLost(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute, refuseNext: true}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndCutOff, Rest: true})
@@ -157,7 +158,7 @@ func TestWhatTheGateDoesNotOpenIsLost(t *testing.T) {
 	})
 }
 
-func TestAJobThatEndsWhileARestWaitsIsStopped(t *testing.T) {
+func TestAJobThatEndsWhileARemainderWaitsIsStopped(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.holdNext = check.Draw(r, "the gate is being asked", true, false)
 		s.start("j", 1)
@@ -173,7 +174,7 @@ func TestAJobThatEndsWhileARestWaitsIsStopped(t *testing.T) {
 		runs, closes := len(s.runs), 1
 		if s.holdNext {
 			s.holdNext, s.next = false, false
-			closes = 2 // what the gate opened is closed, too
+			closes = 2 // the successor that the gate opened is closed, too
 		}
 		s.sleep(10 * time.Second)
 		require.Len(r, s.runs, runs)
@@ -249,7 +250,7 @@ func TestAnIdleManagerAnnouncesItsShutdown(t *testing.T) {
 	})
 }
 
-func TestAManagerThatLeavesWaitsForWhatItHas(t *testing.T) {
+func TestAManagerThatShutsDownWaitsForItsShares(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(time.Second)
@@ -272,7 +273,7 @@ func TestAManagerThatLeavesWaitsForWhatItHas(t *testing.T) {
 	})
 }
 
-// The gate that takes over may not know of the cancellation.
+// After a failover, the new gate may not know of the cancellation.
 func TestAManagerReportsWhyAJobWasStopped(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		cancelled := check.Draw(r, "it was cancelled", true, false)
@@ -297,7 +298,7 @@ func TestAManagerReportsWhyAJobWasStopped(t *testing.T) {
 	})
 }
 
-// A process that was silent for so long that it was given up may return when another one has its name.
+// A process that was given up for its silence may return after another process has taken its name.
 func TestAnOldProcessDoesNotTakeItsNameBack(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		s.alive = false

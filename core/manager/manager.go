@@ -15,11 +15,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// Manager is a running manager. New returns one that listens. Run serves until the node is requested to stop, and
-// then until what runs here has ended or Config.StopWithin is over; the next manager continues the rest.
+// Manager is a running manager. New returns a Manager that listens. Run serves until the node is requested to stop, and
+// then until the running jobs have ended or Config.StopWithin is over; the next manager adopts the unfinished jobs.
 type Manager struct {
-	env           core.Env
-	ctx           context.Context // of all its tasks: it outlives the node's context, so that the shutdown can finish
+	env core.Env
+	// ctx is the context of all tasks. It outlives the node's context, so that the shutdown can finish.
+	ctx           context.Context
 	untilShutdown context.Context // ends when shutdown is requested
 	stop          context.CancelFunc
 	config        Config
@@ -30,7 +31,7 @@ type Manager struct {
 	retries       rpc.RetryPolicy
 	callers       callers
 	stops         stopKeeper
-	lost          atomic.Int64 // time.Duration: for how long its clock has stood still; set by the gate task
+	lost          atomic.Int64 // time.Duration: how long this machine was suspended; set by the gate task
 	roundTrips    jobclock.RoundTrips
 	boot          uint64
 	bootAt        core.Instant
@@ -51,8 +52,8 @@ type Manager struct {
 	cores    atomic.Uint32
 	free     atomic.Uint32
 	draining atomic.Bool
-	// gateAnsweredAt is when the last heartbeat was sent that the gate acknowledged to a leader, a core.Instant. The
-	// gate task sets it.
+	// gateAnsweredAt is the core.Instant at which the last heartbeat was sent that the gate acknowledged with this
+	// manager as the leader. The gate task sets it.
 	gateAnsweredAt atomic.Int64
 	// withoutGate is standing.gateLost, for the tasks that call workers. The manager's task sets it.
 	withoutGate atomic.Bool
@@ -68,7 +69,7 @@ type Manager struct {
 	waiting     []*attempt // closed attempts that await a successor
 	awaited     []*attempt // adopted attempts, until the time for their workers to register is over
 	expected    []string   // jobs that the gate has named, and that have not arrived yet
-	idleJobs    []string   // those that have arrived without load for this datacenter, and may get some later
+	idleJobs    []string   // jobs that have arrived without load for this datacenter, and may get some later
 	leaving     role.Shutdown
 	announced   bool // a heartbeat that announces the shutdown has returned
 	relay       buffer
@@ -82,7 +83,7 @@ type Manager struct {
 	leadsSince  core.Instant
 }
 
-// firstRetry is the maximum of the first wait before a call is repeated.
+// firstRetry is the longest wait before the first retry of a call.
 const firstRetry = 200 * time.Millisecond
 
 // New opens the manager's endpoint and registers its RPC handlers.

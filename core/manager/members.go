@@ -15,7 +15,7 @@ import (
 // Bounds on registrations.
 const (
 	maxWorkers = 4096
-	maxCores   = 1 << 16 // of one worker
+	maxCores   = 1 << 16 // per worker
 )
 
 // health is a worker's health, judged by its heartbeats.
@@ -24,7 +24,7 @@ type health string
 const (
 	live      health = "live"
 	suspected health = "suspected" // gets no new work
-	dead      health = "dead"      // its attempts are given up after the grace
+	dead      health = "dead"      // its attempts are given up after the grace period
 )
 
 // member is one worker in one incarnation. The manager's task owns it.
@@ -33,7 +33,7 @@ type member struct {
 	address     core.Address // of this process, not of another with the same name
 	incarnation uint64
 	cores       uint32
-	edition     uint32         // of the jobs that it understands
+	edition     uint32         // the protocol.Edition of jobs that the worker understands
 	held        uint32         // cores allocated to attempts; may exceed cores after a failover
 	sharing     uint32         // attempts without a core of their own
 	leaving     bool           // shutdown was requested: it gets no new work

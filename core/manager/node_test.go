@@ -23,7 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// few is enough here: these tests cover the thin tasks; the scenarios cover the protocol.
+// few is enough seeds here: these tests cover only the manager's tasks, and package scenarios covers the protocol.
 var few = simtest.Options{Seeds: 20}
 
 // stage is a manager and a peer whose script plays both its gate and its worker "w".
@@ -31,29 +31,29 @@ type stage struct {
 	peer    *sim.Node // plays the gate and the workers
 	run     *check.Run
 	manager *sim.Node
-	program *Manager // that the node runs
+	program *Manager // the Manager that the node runs
 	env     core.Env
 	node    *rpc.Node
 	seen    roletest.Recorder
 	world   sim.Config
 	alive   bool // the worker sends heartbeats
 
-	answered core.Instant // when the last answered heartbeat was sent
+	answered core.Instant // when the last acknowledged heartbeat was sent
 	closed   []core.Instant
 	closes   []protocol.CloseStream
 	results  []protocol.Result
-	holding  bool // closes are not answered
-	final    bool // Final in the answer to a close
-	next     bool // Next in the answer to a close
+	holding  bool // the gate does not respond to requests to close an attempt
+	final    bool // Final in the response to a close
+	next     bool // Next in the response to a close
 	left     time.Duration
 
 	adopt                []string // jobs that the gate names
 	late                 bool     // the script registers the worker
-	silent               bool     // the worker answers no run request
+	silent               bool     // the worker responds to no run request
 	deaf                 int      // the number of stop requests that the worker ignores
 	configure            func(*Config)
 	running              protocol.Running
-	refuseRun            error // the worker's answer to run requests, if it refuses them
+	refuseRun            error // the worker's response to run requests, if it refuses them
 	runs                 []protocol.Run
 	ranAt                []core.Instant
 	nexts                []protocol.NextAttempt
@@ -65,22 +65,22 @@ type stage struct {
 	extends              []protocol.Extend
 	waits                []string // what the manager reported to wait for during shutdown
 	beatIn               protocol.ManagerHeartbeat
-	gateSilent           bool                // the gate answers no registration and no heartbeat
-	leads                *protocol.GateHello // the gate's answer to registrations, if it is not the usual one
+	gateSilent           bool                // the gate responds to no registration and no heartbeat
+	leads                *protocol.GateHello // overrides the gate's response to registrations
 	replaced             bool                // the gate knows another manager: heartbeats are refused
-	unanswered           bool                // the gate answers no registration
+	unanswered           bool                // the gate responds to no registration
 	given                uint64              // the manager's incarnation, if it is not 1
 	slowRun              time.Duration       // how long the worker takes to respond to a run request
-	level                backpressure.Level  // of the gate
-	gateBoot             uint64              // of the gate's responses to heartbeats, if it is not 3
+	level                backpressure.Level  // the gate's backpressure level
+	gateBoot             uint64              // boot id in the gate's responses to heartbeats, if it is not 3
 	opened               protocol.NextOpened // Plan and Ahead in the response to a request for a successor
-	pulse                jobclock.Pulse      // of the gate's responses to heartbeats
+	pulse                jobclock.Pulse      // sent in the gate's responses to heartbeats
 	lostResults          int                 // the number of results that get no response
-	beats, registrations int                 // of the manager
+	beats, registrations int                 // how many the manager has sent
 	helloIn              protocol.ManagerHello
 	relays               []protocol.Relay
 	marks                []protocol.Marks
-	slow                 time.Duration // how long the gate takes to answer a registration
+	slow                 time.Duration // how long the gate takes to respond to a registration
 }
 
 // play runs a script against a manager whose worker has registered with two cores.
@@ -364,7 +364,7 @@ func TestCoresAreNotGivenTwiceToAWorkerThatComesBack(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start("j", 2)
-			s.holding, s.alive = true, false // the gate does not answer closes
+			s.holding, s.alive = true, false // the gate does not respond to closes
 			s.sleep(20 * time.Second)
 			s.register(1)
 			_, err := s.dispatch("k", 1, 5)
@@ -399,7 +399,7 @@ func TestAnAttemptThatIsLostBeforeItsOpeningKeepsItsCores(t *testing.T) {
 	})
 }
 
-func TestADispatchIsAnsweredTheSameAndUnderAStaleTokenNotAtAll(t *testing.T) {
+func TestADispatchIsIdempotentAndAStaleTokenIsRefused(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
 			first, err := s.dispatch("j", 1, 5)
@@ -421,6 +421,7 @@ func TestADispatchIsAnsweredTheSameAndUnderAStaleTokenNotAtAll(t *testing.T) {
 	})
 }
 
+// A worker may die after it has reported the end of an attempt, but before the gate has its last entry.
 func TestAWorkerThatDiesAfterTheEndMayHaveKeptItsLastEntry(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
@@ -447,9 +448,9 @@ func TestAManagerThatIsAskedToStopEndsAllItsTasks(t *testing.T) {
 		play(r, func(s *stage) {
 			s.start("j", 1)
 			s.holding, s.alive = true, false
-			s.sleep(20 * time.Second) // it is asking the gate for a close
+			s.sleep(20 * time.Second) // the manager is asking the gate to close the attempt
 			s.manager.Stop()
-			s.sleep(33 * time.Second) // the answer that it waits for does not come
+			s.sleep(33 * time.Second) // the gate's response never arrives
 			require.Empty(r, s.manager.Tasks())
 		})
 	})

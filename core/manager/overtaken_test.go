@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// registerCrashed sends the registration of a process of worker w that responds to nothing any more.
+// registerCrashed sends the registration of a process of worker w that has crashed since, and responds to nothing.
 func (s *stage) registerCrashed() {
 	endpoint, err := s.env.Listen("tcp", "p:2")
 	require.NoError(s.run, err)
@@ -43,7 +43,7 @@ func TestALateRegistrationDoesNotKeepOutAWorkerThatWasGivenUp(t *testing.T) {
 	})
 }
 
-// The gate has made the adoption before it opened the share, and sends both again until they are taken.
+// The gate built the Adopt request before it opened the share, and repeats both requests until they are acknowledged.
 func TestAnOpeningThatOvertakesAnAdoptionIsKept(t *testing.T) {
 	unopened := func(s *stage) *protocol.Adopt {
 		adopt := s.adoption()
@@ -112,7 +112,8 @@ func TestAWorkerThatDeclinesIsNotChosenAgain(t *testing.T) {
 	})
 }
 
-// A worker that looks for the leader may report an end to a manager that has been replaced, and does not know that yet.
+// A worker that looks for the leader may report the end of an attempt to a manager that does not yet know that it has
+// been replaced.
 func TestAWorkerThatReturnsWithoutItsLoadIsAskedAboutIt(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// The gate repeats a refused dispatch every second: whatever one of them kept, the datacenter would soon have lost.
+// The gate repeats a refused dispatch every second. If each refusal leaked a core, none would soon be left.
 func TestARefusedDispatchTakesNothing(t *testing.T) {
 	for _, refusal := range []struct {
 		why   string

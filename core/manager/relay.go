@@ -18,10 +18,10 @@ type buffer struct {
 	sizes   []int // of the reports, in bytes on the wire
 	entries int
 	bytes   int
-	since   core.Instant // no report has arrived earlier
+	since   core.Instant // no buffered report arrived before this time
 	dueAt   core.Instant // when the reports have waited long enough
 	urgent  bool         // a report has a final entry
-	sending bool         // the relay task has a relay
+	sending bool         // the relay task is sending a relay
 }
 
 // outgoing is a relay to be sent.

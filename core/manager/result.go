@@ -21,7 +21,7 @@ type statement struct {
 	sends   uint64
 }
 
-// updateResult states how a share ended, once all its attempts have ended. A statement that changes gets the next
+// updateResult sets the result of a share, once all its attempts have ended. A result that changes gets the next
 // number.
 func (m *Manager) updateResult(s *share) {
 	if !s.opened || !s.allEnded() {
@@ -46,8 +46,9 @@ func equal(a, b protocol.Result) bool {
 	return string(wire.Marshal(&a)) == string(wire.Marshal(&b))
 }
 
-// describe combines the ends of the current attempts: lost if all are, failed if one is, stopped early if one is,
-// else completed. It does not show that a later attempt ran the remainder of a lost one: the accounting does.
+// describe combines the ends of the current attempts: lost if all are, failed if one is, stopped early if one is, else
+// completed. The result does not show that a successor ran the remainder of a lost attempt; the gate's accounting shows
+// that.
 func (s *share) describe(datacenter string) protocol.Result {
 	r := protocol.Result{
 		Job: s.job.id, Workflow: s.workflow.Name, Datacenter: datacenter, State: protocol.EndCompleted,
@@ -104,7 +105,7 @@ func merge(values, more []load.Value) []load.Value {
 	return values
 }
 
-// sendResult sends a share's statement until the gate has the newest. Each sending has its own number, which
+// sendResult sends a share's result until the gate has the newest version. Each try has its own number, which
 // distinguishes a retry from a duplicate made by the network.
 func (m *Manager) sendResult(s *share) {
 	var result protocol.Result
@@ -125,7 +126,7 @@ func (m *Manager) sendResult(s *share) {
 			_, err := rpc.Call[protocol.Taken](ctx, m.node, m.gates.Current(), core.High,
 				protocol.MethodResult, &result)
 			if err != nil {
-				result.Send++ // the next try is a new sending
+				result.Send++ // the next try gets a new number
 			}
 			return err
 		})

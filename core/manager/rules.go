@@ -372,7 +372,7 @@ func (r *rules) oweOpen(j *job, in *protocol.Open) {
 	})
 }
 
-// ignores reports whether nothing is done about a stream that a worker runs.
+// ignores reports whether the manager does nothing about a stream that a worker runs.
 func (r *rules) ignores(x *member, s stats.Stream) bool {
 	of := s.Job + "/" + x.name
 	return !r.m.continues(s.Job) && !slices.Contains(x.unverified, s) && !r.Runs("stop/"+of) && !r.Runs("stray/"+of)

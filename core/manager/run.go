@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// run starts a task that asks a worker to run an attempt, or how it ended, until the worker responds or the attempt is
-// over. The worker may already be running it meanwhile.
+// run starts a task that asks a worker to run an attempt, or asks how the attempt ended. The task repeats the request
+// until the worker responds or the attempt is over. The worker may already be running the attempt meanwhile.
 func (m *Manager) run(a *attempt, e attemptEvent) {
 	x := m.workerOf(a)
 	if x == nil {

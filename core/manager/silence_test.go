@@ -38,12 +38,12 @@ func TestAManagerThatWasPausedWaitsForTheGatesAnswer(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.gateSilent = true
-		s.sleep(1500 * time.Millisecond) // a heartbeat waits for its answer
+		s.sleep(1500 * time.Millisecond) // a heartbeat waits for its response
 		s.manager.Pause()
 		s.gateSilent = false
 		s.sleep(time.Minute)
 		s.manager.Resume()
-		for range 100 { // one after another: the next call to the gate is answered within a millisecond
+		for range 100 { // one after another: the gate responds to the next call within a millisecond
 			require.False(r, s.heartbeat().NoGate)
 		}
 	})
@@ -54,12 +54,13 @@ func TestAManagerWhoseGateWasNeverThereStopsWhatItsWorkersRun(t *testing.T) {
 		s.register(1)
 		require.False(r, s.heartbeat().NoGate)
 		s.env.Go("heartbeats", s.beat)
-		s.sleep(37 * time.Second) // the call that shows it begins after 30 s
+		s.sleep(37 * time.Second) // only a call that begins after 30 s proves that the gate is gone
 		require.True(r, s.heartbeat().NoGate)
 	})
 }
 
-// Workers use the silence that they got with an attempt, even after their manager restarts with other settings.
+// Workers keep the silence timeout that they got with an attempt, even after their manager restarts with other
+// settings.
 func TestAShareKeepsTheSilenceThatItWasSplitWith(t *testing.T) {
 	const theirs = 40 * time.Second
 	set := stage{late: true, adopt: []string{"j"}, next: true, left: 5 * time.Minute}

@@ -26,14 +26,14 @@ func (m *Manager) standBy() {
 	m.forgetAll()
 }
 
-// beginTerm prepares for leading. Workers that do not register may have got responses from earlier managers until
-// leadsSince.
+// beginTerm prepares this manager for leading. It sets leadsSince, the time until which earlier managers may still
+// respond to workers that do not register here.
 func (m *Manager) beginTerm(hello *protocol.GateHello) {
 	if m.standing.phase != standby && m.term == hello.Term && m.gateBoot == hello.GateBoot {
 		return
 	}
 	if m.term != 0 && m.term != hello.Term && m.gateBoot == hello.GateBoot {
-		m.forgetAll() // another manager led since: what this one knows is out of date
+		m.forgetAll() // another manager has led since, so this manager's state is out of date
 	}
 	if m.standing.phase == standby {
 		m.env.Log().Info("this manager leads", "datacenter", m.config.Datacenter)
@@ -59,7 +59,7 @@ func (m *Manager) forgetAll() {
 	}
 	m.jobs, m.waiting, m.awaited, m.members, m.expected = nil, nil, nil, nil, nil
 	m.awaitsJobs.Store(false)
-	m.relay = buffer{sending: m.relay.sending} // workers send again what is not marked
+	m.relay = buffer{sending: m.relay.sending} // workers resend the entries that the gate has not acknowledged
 	m.publish()
 }
 

@@ -59,7 +59,8 @@ func TestAManagerThatLeadsAgainKnowsNothingFromBefore(t *testing.T) {
 	})
 }
 
-// A restarted gate can hand jobs over before its answer to the registration, which begins a new term, arrives.
+// A restarted gate can hand jobs over before the manager receives the response to its registration, which begins a new
+// term.
 func TestJobsAreTakenOverOnlyAfterTheRegistrationIsAnswered(t *testing.T) {
 	playAll(t, stage{leads: &protocol.GateHello{GateBoot: 3, Incarnation: 1, Term: 1}}, func(r *check.Run, s *stage) {
 		s.replaced, s.unanswered = true, true
@@ -93,7 +94,7 @@ func TestAManagerAsksANewGateWhichJobsAreLeftToExpect(t *testing.T) {
 	})
 }
 
-// A gate without enough processor time may need longer for each answer than a heartbeat interval.
+// A gate without enough CPU time may need longer than a heartbeat interval for each response.
 func TestAManagerRegistersAtAGateThatIsSlow(t *testing.T) {
 	playAll(t, stage{late: true, slow: 1800 * time.Millisecond}, func(r *check.Run, s *stage) {
 		s.sleep(20 * time.Second)
@@ -123,7 +124,7 @@ func TestRequestsThatWereMeantForAnotherManagerAreRefused(t *testing.T) {
 	})
 }
 
-// Their load stops 15 s after the last answer, which is 30 s after the last answer of the gate.
+// The workers' load stops 15 s after the manager's last response, and so 30 s after the gate's last response.
 func TestWorkersWithSeveralManagersAreNotAnsweredForLongWithoutAGate(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		beat := protocol.WorkerHeartbeat{Worker: "w", Incarnation: 1, Several: true}
@@ -137,7 +138,7 @@ func TestWorkersWithSeveralManagersAreNotAnsweredForLongWithoutAGate(t *testing.
 	})
 }
 
-// What a worker has measured would be lost if its manager gave it up for a silence that is the manager's own.
+// A worker's measurements would be lost if the manager gave it up after refusing its heartbeats for lack of a gate.
 func TestAManagerWithoutAGateGivesUpOnlyWorkersThatAreSilent(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		beat := protocol.WorkerHeartbeat{Worker: "w", Incarnation: 1, Several: true}

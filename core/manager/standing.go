@@ -7,11 +7,11 @@ const (
 	joining   phase = iota // no gate has responded to its registration yet
 	standby                // another manager leads; this one registers again at every heartbeat
 	leading                // it is registered, and the gate has named the jobs of earlier managers
-	rejoining              // it leads and registers again; the response may replace what it knows
+	rejoining              // it leads and registers again; the response may reset its state
 )
 
-// standing is the state of a manager towards the gate. The gate task sees each event first, and has the manager's task
-// apply it to a copy of its own.
+// standing is the state of a manager towards the gate. The gate task and the manager's task each have a copy. The gate
+// task applies each event first, and then passes it to the manager's task.
 type standing struct {
 	phase    phase
 	gateLost bool // no response for the gate timeout, in whichever phase: load stops

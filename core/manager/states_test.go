@@ -18,7 +18,7 @@ func TestThePhaseAfterEachEvent(t *testing.T) {
 	} {
 		for i, e := range events {
 			for _, lost := range []bool{false, true} {
-				// Every answer of the gate ends its loss, and a new registration does not.
+				// Every response of the gate clears gateLost, but a new registration does not.
 				want := standing{row[i], e == gateTimedOut || lost && e == registrationDue}
 				require.Equal(t, want, standing{phase(from), lost}.after(e), "phase %d, event %d", from, e)
 			}

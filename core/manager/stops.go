@@ -17,12 +17,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// stopKeeper has the cancellations that the manager keeps until a ledger has them. See package stops.
+// stopKeeper holds job cancellations ("orders") until a gate has stored them in its ledger. See package stops.
 type stopKeeper struct {
 	orders atomic.Pointer[stops.List] // set by the manager's task
 	// leaderless means that a gate may be alive, but none acknowledges this manager. The gate task sets it.
 	leaderless atomic.Bool
-	exchanging atomic.Bool // the task that calls the gates runs
+	exchanging atomic.Bool // the task that calls the gates is running
 	interim    interim.Board
 	// round opens when the latest calls of that task have ended. It is nil before the first ones.
 	round atomic.Pointer[core.Latch]
@@ -86,8 +86,9 @@ func (m *Manager) exchangeStops() {
 	})
 }
 
-// leaveStandby closes the connection to a standby that shares its address with other gates. It first waits for the
-// exchange of stops on that connection. The exchange has the period of the heartbeats, so it could lose every response.
+// leaveStandby closes the connection to a standby gate that shares its address with other gates. It first waits for the
+// exchange of orders on that connection. Exchanges and heartbeats have the same period, so closing at once could lose
+// the response to every exchange.
 func (m *Manager) leaveStandby(err error) {
 	if round := m.stops.round.Load(); round != nil && m.gates.Len() == 1 && errors.Is(err, rpc.StandBy) {
 		_ = round.Wait(m.ctx, m.config.Heartbeat)

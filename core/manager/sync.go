@@ -29,7 +29,7 @@ func (m *Manager) adoptionArrived(job string) {
 	}
 }
 
-// synced reports whether the manager knows all jobs that an earlier one did. Until then an unknown job may still
+// synced reports whether the manager knows all jobs that its predecessor knew. Until then an unknown job may still
 // arrive, and cores that seem free may be in use.
 func (m *Manager) synced() bool { return m.standing.knowsJobs() && len(m.expected) == 0 }
 
@@ -94,8 +94,8 @@ func (m *Manager) checkReceiver(gateBoot, incarnation uint64) error {
 const anyToken = 1<<64 - 1
 
 // stopUnknownLoad stops the streams that a worker reported as running if their jobs have ended or are unknown. A stream
-// of an unknown job is kept while that job may still arrive. The gate's marks end the lost attempts of other jobs:
-// after a stop, the worker would also refuse their later workflows.
+// of an unknown job is kept while that job may still arrive. A job that continues gets no stop request, because the
+// worker would then also refuse its later workflows; the gate's marks end the lost attempts of such a job.
 func (m *Manager) stopUnknownLoad(x *member) {
 	var checked []string
 	x.unverified = slices.DeleteFunc(x.unverified, func(s stats.Stream) bool {

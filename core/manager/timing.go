@@ -12,7 +12,7 @@ import (
 type timing struct {
 	clock  jobclock.Bounds
 	warmUp time.Duration
-	stamp  core.Instant // of the heartbeat by which the clock was read
+	stamp  core.Instant // stamp of the heartbeat whose response had the clock reading
 	// lead is how far followWorker has advanced the clock. catchUp subtracts it, so no suspension counts twice.
 	lead time.Duration
 	// doubted means that clock is from a gate that has just restored the job, and may be wrong: see correctTiming.
@@ -30,8 +30,9 @@ func (m *Manager) setTiming(j *job, reading jobclock.Reading, warmUp time.Durati
 	}
 }
 
-// correctTiming sets back the clock of a job if the time that a worker has reported shows that the gate's wall clock
-// is ahead. A report is not much older than the manager's reading of that clock, or than the reports in the buffer.
+// correctTiming sets back the clock of a job if the time that a worker has reported shows that the gate's wall clock is
+// ahead. It tolerates a difference up to the age of the report, which dates at the earliest from about the manager's
+// reading of the clock, or from the oldest report in the relay buffer.
 func (m *Manager) correctTiming(j *job, ofWorker stats.Time) {
 	t, now := j.timing.Load(), m.env.Now()
 	ahead := t.clock.TimeOf(j.id, now).Earliest.Sub(ofWorker)
@@ -41,8 +42,9 @@ func (m *Manager) correctTiming(j *job, ofWorker stats.Time) {
 }
 
 // catchUp advances job clocks by lost, the time for which this machine was suspended. before is the stamp of the last
-// heartbeat that was answered before the suspension. Clocks that were read by later heartbeats stay: such a heartbeat
-// may have reached the gate after the suspension, and a clock that is ahead would end its job at the deadline.
+// heartbeat that was acknowledged before the suspension. Clocks that were read by later heartbeats are not changed:
+// those heartbeats may have reached the gate after the suspension, and a clock that is ahead would end its job too
+// early.
 func (m *Manager) catchUp(lost time.Duration, before core.Instant) {
 	for _, j := range m.jobs {
 		if t := j.timing.Load(); t != nil && t.stamp <= before {
@@ -69,7 +71,7 @@ func (j *job) followWorker(at stats.Time, now core.Instant) {
 	}
 }
 
-// adoptedTimes returns the times of the jobs of which a worker runs attempts that it has from an earlier manager.
+// adoptedTimes returns the job-clock times of the jobs whose attempts on worker x were started by an earlier manager.
 func (m *Manager) adoptedTimes(x *member) (times []jobclock.JobTime) {
 	for _, j := range m.jobs {
 		for a := range j.attempts() {

@@ -48,7 +48,8 @@ func TestASuspensionAdvancesOnlyTheClocksThatWereReadBeforeIt(t *testing.T) {
 		}
 		s.sleep(2 * time.Second)
 		dispatch("before")
-		s.gateSilent, s.pulse.At = true, s.pulse.At.Add(time.Minute) // The first heartbeat after it is not answered.
+		// The first heartbeat after the suspension gets no response.
+		s.gateSilent, s.pulse.At = true, s.pulse.At.Add(time.Minute)
 		for beats := s.beats; s.beats == beats; {
 			s.sleep(10 * time.Millisecond)
 		}

@@ -33,7 +33,7 @@ func (s *stage) report(k int64, final bool) {
 // moment is enough for some messages, and much less than any interval.
 const moment = 10 * time.Millisecond
 
-// rareHeartbeats leaves it to the manager's own timers and notifications to wake its tasks.
+// rareHeartbeats makes heartbeats so rare that only the manager's own timers and notifications wake its tasks.
 func rareHeartbeats(c *Config) {
 	c.Heartbeat, c.Suspected, c.Dead, c.RelayEvery = time.Minute, 5*time.Minute, 5*time.Minute, time.Second
 }
@@ -54,7 +54,7 @@ func asleep(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 	})
 }
 
-func TestReportsAreCollectedFromTheFirstOneOnUnlessOneIsFinal(t *testing.T) {
+func TestTheRelayDelayStartsAtTheFirstReportUnlessOneIsFinal(t *testing.T) {
 	asleep(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		for round := range 2 {
@@ -73,7 +73,7 @@ func TestReportsAreCollectedFromTheFirstOneOnUnlessOneIsFinal(t *testing.T) {
 	})
 }
 
-func TestAHintIsSentWhenItHasGrown(t *testing.T) {
+func TestCompleteThroughIsSentWhenItAdvances(t *testing.T) {
 	asleep(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		var hints [][]protocol.Complete
@@ -86,7 +86,7 @@ func TestAHintIsSentWhenItHasGrown(t *testing.T) {
 	})
 }
 
-func TestARelayWithAFinalEntryHasPriorityAndOneMayBeSplit(t *testing.T) {
+func TestARelayWithAFinalEntryHasPriorityAndRelaysMayBeSplit(t *testing.T) {
 	seen := &roletest.Recorder{Taken: []string{"manager/one-report-a-relay"}}
 	asleep(t, stage{}, func(r *check.Run, s *stage) {
 		m := &Manager{

@@ -20,14 +20,14 @@ type Adopt struct {
 	Deadline time.Duration // time until the job's deadline, when sent
 	Shares   []AdoptedShare
 	More     bool // further shares of the job follow in another message, because they do not fit in one
-	// Manager is the incarnation of the manager that is to take the job. Any other one refuses the message, which was
-	// delayed on its way: the gate's state has changed since.
+	// Manager is the incarnation of the manager that is to take the job. Any other incarnation refuses the message: it
+	// was delayed on its way, and the gate's state has changed since.
 	Manager uint64
 	// Ended means that the job has ended, or is about to: nothing is started for it.
 	Ended  bool
 	Clock  jobclock.Reading
-	WarmUp time.Duration // of the job
-	Owner  *stops.Owner  // of the job
+	WarmUp time.Duration // the job's warm-up period
+	Owner  *stops.Owner  // the job's owner
 }
 
 // Fields implements wire.Message.
@@ -46,7 +46,7 @@ func (m *Adopt) Fields(c *wire.Coder) {
 	wire.Optional(c, 22, &m.Owner)
 }
 
-// AdoptedShare is one workflow's share that was split.
+// AdoptedShare is a datacenter's share of one workflow, already split into shards.
 type AdoptedShare struct {
 	Workflow WorkflowSpec // its plan is the datacenter's share
 	Split    Split

@@ -12,7 +12,7 @@ type Change struct {
 	// Workflow names the workflow to change; workflows that share its rate change, too. Empty: all running workflows.
 	Workflow string
 	Action   load.Action
-	Rate     load.Rate // with load.SetRate: of all datacenters, and of all workflows that share it
+	Rate     load.Rate // with load.SetRate: the total for all datacenters and all workflows that share the rate
 }
 
 // Fields implements wire.Message.
@@ -24,7 +24,7 @@ func (m *Change) Fields(c *wire.Coder) {
 	wire.Nested(c, 5, &m.Rate)
 }
 
-// Changed is the response. The change is stored, and takes effect a heartbeat of the gate after it was made.
+// Changed is the response. The change is stored, and takes effect one heartbeat interval of the gate later.
 type Changed struct {
 	Workflows []WorkflowChange
 }
@@ -36,7 +36,7 @@ func (m *Changed) Fields(c *wire.Coder) { wire.List(c, 1, &m.Workflows) }
 type WorkflowChange struct {
 	Workflow string
 	Change   load.Change
-	Key      uint64 // of the request
+	Key      uint64 // the Key of the Change request
 }
 
 // Fields implements wire.Message.

@@ -23,8 +23,8 @@ type Dispatch struct {
 	Deadline time.Duration // time until the job's deadline, when sent
 	Manager  uint64        // as in Adopt
 	Clock    jobclock.Reading
-	WarmUp   time.Duration // of the job
-	Owner    *stops.Owner  // of the job
+	WarmUp   time.Duration // the job's warm-up period
+	Owner    *stops.Owner  // the job's owner
 }
 
 // Fields implements wire.Message.
@@ -84,7 +84,7 @@ type Open struct {
 	GateBoot uint64
 	Workflow string
 	Attempts []Attempt
-	Changes  []load.Change  // all so far: the longer of two lists is the newer one
+	Changes  []load.Change  // all changes so far, so a longer list is newer
 	Measure  *measured.Rule // nil if the job keeps no measured totals
 	Ended    bool           // the job has ended since, so no load may start
 	GivenUp  bool           // the gate has given up the workflow, so its load must stop
@@ -123,7 +123,7 @@ func (m *Attempt) Fields(c *wire.Coder) {
 type Run struct {
 	Stream      stats.Stream
 	Token       uint64
-	Incarnation uint64 // of the worker it is meant for
+	Incarnation uint64 // incarnation of the worker that the request is meant for
 	Engine      string
 	Plan        load.Plan
 	Target      load.Target
@@ -133,14 +133,14 @@ type Run struct {
 	// Elapsed is how much of the shard's plan has elapsed when the attempt starts. The attempt runs the remainder.
 	// 0 in a first attempt.
 	Elapsed time.Duration
-	Stamp   uint64 // of the worker's newest heartbeat that its manager has received
+	Stamp   uint64 // stamp of the worker's newest heartbeat that its manager has received
 	// Silence is as in Split.
 	Silence time.Duration
 	Ahead   uint64 // as in load.Assignment
 	Clock   jobclock.Reading
-	WarmUp  time.Duration  // of the job
+	WarmUp  time.Duration  // the job's warm-up period
 	Measure *measured.Rule // as in Open
-	Owner   *stops.Owner   // of the job
+	Owner   *stops.Owner   // the job's owner
 	GivenUp bool           // as in Open
 }
 

@@ -28,7 +28,7 @@
 //	manager -> gate    manager.relay     reports, unmerged               one way
 //	gate    -> manager gate.marks        durable, want, closed           one way, and relayed to workers as
 //	manager -> worker  worker.marks                                      one way
-//	worker  -> manager attempt.ended     an attempt's last entry is cut  acknowledged
+//	worker  -> manager attempt.ended     an attempt made its last entry  acknowledged
 //	worker  -> manager attempt.refused   counts at a close               acknowledged, and relayed as
 //	manager -> gate    stream.refused                                    acknowledged
 //	manager -> gate    stream.close      a worker is dead                response: where it was closed
@@ -48,7 +48,7 @@
 // report the edition of jobs that they understand, and a job that needs a later edition is refused.
 //
 // A registration may arrive after its sender has crashed. So a worker or a manager replaces another process of its name
-// only after it has responded to a call of node.ping. No node has that method, and a refusal counts.
+// only after it has responded to a call of node.ping. No node has that method, so the refusal is the proof of life.
 //
 // docs/reference/glossary.md defines the terms. A gap is a range of pushes that were dropped before a client had them,
 // and a boot ID distinguishes two processes of one name.

@@ -23,7 +23,7 @@ const Edition = 6
 // edition is refused.
 const MinEdition = 5
 
-// lastRelease is the release whose nodes work with these.
+// lastRelease identifies the previous release, whose nodes can run in one cluster with nodes of this release.
 const lastRelease = "cd3ad208"
 
 // Unsupported returns the error with which a node from before the last release is refused. node names it, such as
@@ -55,7 +55,7 @@ func (m *WorkflowSpec) Needs() (edition uint32, key string) {
 	return 6, key
 }
 
-// needsOfUsers returns what the users of the workflow need edition 6 for, or "".
+// needsOfUsers names the feature for which the workflow's users need edition 6, or returns "".
 func (m *WorkflowSpec) needsOfUsers() string {
 	if i := m.Target.Iteration; i != nil {
 		switch without := (load.Iteration{Steps: i.Steps}); {
@@ -78,7 +78,7 @@ func (m *WorkflowSpec) needsOfUsers() string {
 
 const asNumber = "|number}"
 
-// needsOfRequest returns what a request needs edition 6 for, or "".
+// needsOfRequest names the feature for which a request needs edition 6, or returns "".
 func needsOfRequest(t *load.Target) string {
 	hasNumber := func(h load.Header) bool { return strings.Contains(h.Value, asNumber) }
 	switch {

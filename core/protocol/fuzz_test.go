@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// FuzzDecode decodes arbitrary data as each message: it is decoded or refused, without a panic, and what was
-// decoded has one encoding, which decodes to the same.
+// FuzzDecode decodes arbitrary data as each type of message. The data must be decoded or refused without a panic, and a
+// decoded message must survive another round trip unchanged.
 func FuzzDecode(f *testing.F) {
 	for i, m := range messages() {
 		f.Add(uint8(i), []byte{})

@@ -14,8 +14,8 @@ type JobSpec struct {
 	Name        string
 	Datacenters []string // where it runs; none: every datacenter that the gate knows
 	Workflows   []WorkflowSpec
-	// Deadline is how long the job may take from the start of its load. Time in which none of its load runs, because
-	// what is left waits in the queue, does not count. 0: the longest plan + 60 s.
+	// Deadline is how long the job may take from the start of its load. Time in which no load runs, because the
+	// remaining workflows wait in the queue, does not count. 0: the longest plan + 60 s.
 	Deadline time.Duration
 	// how long to wait for the other datacenters after the first one's result; 0: 30 s
 	ResultWait time.Duration
@@ -35,8 +35,8 @@ type JobSpec struct {
 	// QueueWait is how long the job may wait in the queue, in all. 0 means the gate's default, or a shorter limit if
 	// one of the job's datacenters is absent or too small.
 	QueueWait time.Duration
-	// Criteria is how the client that submits the job judges its result, in a form of its own, at most MaxCriteria
-	// bytes. The gate keeps it for others who follow the job, and does not read it.
+	// Criteria is how the submitting client judges the job's result, in the client's own format, at most MaxCriteria
+	// bytes. The gate keeps it for other clients that follow the job, and does not read it.
 	Criteria string
 	// Measure has the gate keep exact totals of the requests after WarmUp, by which clients judge the job's thresholds.
 	// Like Criteria, Measure and WarmUp are ignored when the gate compares two submissions with the same key.
@@ -44,7 +44,7 @@ type JobSpec struct {
 	WarmUp  time.Duration
 }
 
-// The bounds of a job's settings. Package jobspec has the others, and checks them all.
+// Some bounds of a job's settings. Package jobspec defines the remaining bounds, and checks them all.
 const (
 	MaxPriority   = 9
 	MaxExtensions = 5
@@ -79,8 +79,8 @@ type WorkflowSpec struct {
 	Engine string // "http" or "scripted"
 	Plan   load.Plan
 	Target load.Target
-	// Cores is how many cores it uses in each datacenter, at least 1. More than one are its own, allocated all or
-	// nothing. A workflow with one core shares the cores of its job if no other is free.
+	// Cores is how many cores the workflow uses in each datacenter, at least 1. Two or more cores are reserved for the
+	// workflow, all or nothing. A workflow with one core shares the cores of its job if no other core is free.
 	Cores uint32
 	// After names the workflows that must have completed, everywhere, before this one starts. The values that they
 	// provided replace "${workflow.name}" in its target.
@@ -161,7 +161,7 @@ type Submitted struct {
 	Token    uint64 // fencing token of the gate that owns the job
 	Known    bool
 	GateBoot uint64
-	Edition  uint32 // of the jobs that the gate understands: see Edition
+	Edition  uint32 // the edition of jobs that the gate understands: see Edition
 }
 
 // Fields implements wire.Message.

@@ -11,7 +11,7 @@ const MaxKeptListed = 1000
 
 // KeptRequest asks for the newest results that a gate has kept, of jobs that the sender may see.
 type KeptRequest struct {
-	Name  string // of the jobs; empty: all
+	Name  string // lists only jobs with this name; empty: all
 	Limit uint32 // 0 for MaxKeptListed
 }
 
@@ -24,7 +24,7 @@ func (m *KeptRequest) Fields(c *wire.Coder) {
 // KeptList is the response to KeptRequest.
 type KeptList struct {
 	Results []KeptResult // the newest first
-	Older   uint32       // results that were left out
+	Older   uint32       // the number of results that were left out
 }
 
 // Fields implements wire.Message.
@@ -44,7 +44,7 @@ type KeptResult struct {
 	Requests  uint64
 	Errors    uint64 // includes requests without a response
 	P50, P99  time.Duration
-	Team      string // of Owner when it submitted the job, by the gate's policy; may be empty
+	Team      string // the owner's team when the job was submitted, by the gate's policy; may be empty
 	// Interrupted is the part of Requests that was in flight when the load was stopped. The error rate leaves it out.
 	Interrupted uint64
 }
@@ -69,7 +69,7 @@ func (m *KeptResult) Fields(c *wire.Coder) {
 // KeptFileRequest asks for a part of a kept result, which may be larger than a message.
 type KeptFileRequest struct {
 	Job  string
-	From uint64 // byte
+	From uint64 // offset in bytes
 }
 
 // Fields implements wire.Message.
@@ -81,7 +81,7 @@ func (m *KeptFileRequest) Fields(c *wire.Coder) {
 // KeptFile is the response to KeptFileRequest: a part of the file results.json.
 type KeptFile struct {
 	Part []byte
-	Size uint64 // of the whole file
+	Size uint64 // size of the whole file, in bytes
 }
 
 // Fields implements wire.Message.

@@ -20,7 +20,7 @@ func (m *ListRequest) Fields(c *wire.Coder) { wire.Enum(c, 1, &m.Limit) }
 // JobList is the response to ListRequest.
 type JobList struct {
 	Jobs  []ListedJob // the newest first
-	Older uint32      // jobs that were left out
+	Older uint32      // the number of jobs that were left out
 }
 
 // Fields implements wire.Message.
@@ -34,13 +34,13 @@ type ListedJob struct {
 	Job, Name string
 	Owner     string // who has submitted it, by the certificate; may be empty
 	State     JobState
-	Place     uint32        // in the queue, 1 is next; 0: it does not wait
+	Place     uint32        // position in the queue, 1 is next; 0: it does not wait
 	Age       time.Duration // since its acceptance
 	Planned   uint64        // 0: not known, as in a closed model
 	Sent      uint64
 	Failed    uint64 // includes requests without a response
 	Message   string // the reason for the state; may be empty
-	// StartsIn is in how long a waiting job will probably start, if all jobs take as long as their plans; 0: not known.
+	// StartsIn estimates the time until a waiting job starts, if all jobs take as long as their plans; 0: not known.
 	StartsIn time.Duration
 }
 

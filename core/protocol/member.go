@@ -18,21 +18,21 @@ type ManagerHello struct {
 	Cores      uint32
 	// Heartbeat is the interval at which the manager sends heartbeats.
 	Heartbeat time.Duration
-	Edition   uint32 // of the jobs that it understands: see Edition
-	// Place names the machine and the address of the manager. While the manager of another place leads the datacenter,
-	// this one stands by; one of the same place replaces its earlier process.
+	Edition   uint32 // the edition of jobs that the manager understands: see Edition
+	// Place names the machine and the address of the manager. While a manager with another Place leads the datacenter,
+	// the sender stands by. If the leader has the same Place, the sender is its restarted process and replaces it.
 	Place string
-	// GateTimeout is how long it responds to its workers although no gate responds to it.
+	// GateTimeout is how long the manager keeps responding to its workers while no gate responds to the manager.
 	GateTimeout time.Duration
 
 	// The number of its workers, and its settings, are only for incident records.
 	Workers                         uint32
 	Dead, Grace, GateTimeoutSetting time.Duration
-	// GateSilence is the time since a gate last responded to it as the leader; 0: never. It dates a gate's outage in
-	// incident records.
+	// GateSilence is the time since a gate last responded to this manager as the leader; 0: never. Incident records use
+	// it to tell when a gate's outage began.
 	GateSilence time.Duration
 	Stamp       uint64 // as in ManagerHeartbeat
-	// WorkersWait means that workers keep calling this manager, because the one that leads does not respond to them.
+	// WorkersWait means that workers keep calling this manager, because the leading manager does not respond to them.
 	WorkersWait bool
 }
 
@@ -58,12 +58,12 @@ func (m *ManagerHello) Fields(c *wire.Coder) {
 // a manager stops and drops the jobs of a gate with another boot id.
 type GateHello struct {
 	GateBoot    uint64
-	Incarnation uint64             // of the manager, given by the gate; part of result numbers
-	Level       backpressure.Level // the gate's own
+	Incarnation uint64             // the manager's incarnation, assigned by the gate; part of result numbers
+	Level       backpressure.Level // the gate's own backpressure level
 	// Adopt, in the response to a registration, names the jobs that an earlier manager of the datacenter may have
 	// known. Each follows in an Adopt message; until all have arrived, the manager allocates nothing.
 	Adopt []string
-	// Standby, in the response to a registration, means that another manager leads the datacenter. This one has no
+	// Standby, in the response to a registration, means that another manager leads the datacenter. The receiver has no
 	// workers and no jobs, and registers again at every heartbeat until it leads.
 	Standby bool
 	// Term, in the response to a registration, counts how often another process began to lead the datacenter. A manager
@@ -92,7 +92,7 @@ func (m *GateHello) Fields(c *wire.Coder) {
 type ManagerHeartbeat struct {
 	Datacenter string
 	Boot       uint64
-	Level      backpressure.Level // the worst of its own buffers and its workers'
+	Level      backpressure.Level // the highest level among the manager's buffers and its workers
 	Cores      uint32
 	Free       uint32 // free cores, on workers that accept new work
 	Leaving    bool   // shutdown was requested: it accepts no new work
@@ -169,8 +169,8 @@ type WorkerHeartbeat struct {
 	Incarnation uint64
 	Wall        int64 // the worker's wall clock, Unix nanoseconds
 	Leaving     bool  // shutdown was requested: it accepts no new work
-	// Stamp has a meaning for the worker only. Its manager returns the newest one received with each Run, by which
-	// the worker distinguishes a request that was delayed on its way from one that is still valid.
+	// Stamp has a meaning for the worker only. With each Run, the manager returns the newest stamp that it has
+	// received, so the worker can distinguish a request that was delayed on its way from a request that is still valid.
 	Stamp uint64
 	// Several means that the worker knows several managers, and goes to another one when this one does not lead.
 	Several bool
@@ -198,14 +198,15 @@ type ManagerReply struct {
 	// NoGate means that no gate has responded to the manager for too long: load that started before this heartbeat was
 	// sent must stop.
 	NoGate bool
-	// GateBoot and Term tell which of several managers leads: of one gate, the one with the greatest term.
+	// GateBoot and Term tell which of several managers leads: among managers with the same GateBoot, the leader has the
+	// greatest Term.
 	GateBoot uint64
 	Term     uint64
-	// Assigned means that cores of the worker are allocated: it may yet be asked to run load, and must not end before.
+	// Assigned means that cores of the worker are allocated: it may yet be asked to run load, and must not exit yet.
 	Assigned bool
 	Stops    *stops.List // all cancellations that the manager keeps
 	Pulse    jobclock.Pulse
-	Times    *jobclock.JobTimes // of the worker's jobs that the manager has adopted
+	Times    *jobclock.JobTimes // clock times of the worker's jobs that the manager has adopted
 }
 
 // Fields implements wire.Message.

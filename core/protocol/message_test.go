@@ -40,7 +40,7 @@ func fill(v reflect.Value, next *uint64) {
 	case *time.Duration:
 		*x = time.Duration(*next) * time.Second
 		return
-	case **stats.Tally: // a measured part has no such part of its own
+	case **stats.Tally: // a tally's measured part has no nested measured part
 		*x = &stats.Tally{Counts: stats.Counts{OK: *next}}
 		return
 	case *load.Step: // its target has only the fields of a single request
@@ -89,7 +89,7 @@ func fillExcept(v reflect.Value, next *uint64, names ...string) {
 	}
 }
 
-// Every field has a value here, so that one that Fields forgets is noticed.
+// Every field has a value here, so the test notices a field that Fields omits.
 func TestEveryFieldOfEveryMessageSurvivesTheWire(t *testing.T) {
 	for _, m := range messages() {
 		kind := reflect.TypeOf(m).Elem()
@@ -114,7 +114,7 @@ func TestAnEmptyMessageIsNoBytes(t *testing.T) {
 	}
 }
 
-func TestStatesHaveNamesAndTheLastFiveAreEnds(t *testing.T) {
+func TestStatesHaveNamesAndTheLastFiveAreTerminal(t *testing.T) {
 	ends := 0
 	names := map[string]bool{}
 	for s := JobUnknown; s <= JobPartial; s++ {

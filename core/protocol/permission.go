@@ -31,7 +31,8 @@ func senders(method string) []string {
 	return nil
 }
 
-// Permissions decides who may send what, by the role in a certificate. Nothing else decides by kind of message.
+// Permissions decides who may send what, by the role in a certificate. It is the only place that authorizes by message
+// type.
 type Permissions struct{}
 
 // Permit implements rpc.Permissions.

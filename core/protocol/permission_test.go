@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// A message without an entry would be refused in each cluster with certificates.
+// A method that senders does not list would be refused in every cluster that uses certificates.
 func TestEachMessageHasASender(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "method.go", nil, 0)
 	require.NoError(t, err)

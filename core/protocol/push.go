@@ -53,7 +53,7 @@ type WindowCounts struct {
 	K        int64
 	Revision uint32
 	Counts   stats.Counts
-	Requests stats.Counts // the same in requests if some are iterations: see stats.Tally.InRequests
+	Requests stats.Counts // the counts per request, if some arrivals are iterations: see stats.Tally.InRequests
 }
 
 // Fields implements wire.Message.
@@ -112,14 +112,14 @@ type WorkflowResult struct {
 	Elapsed       time.Duration
 	Causes        stats.Causes // how the arrivals in Totals ended, the most frequent cause first
 	ByDatacenter  []DatacenterCauses
-	Steps         stats.Steps // of the iterations in Totals, if they consist of steps
+	Steps         stats.Steps // per-step statistics of the iterations in Totals, if they consist of steps
 	// Requests are the requests of the arrivals in Totals if these are iterations, which send several; otherwise nil.
 	Requests *stats.Requests
-	Phases   *stats.PhaseTimes // of the requests, unless Requests has them
+	Phases   *stats.PhaseTimes // the requests' phase times, unless Requests has them
 	Failures stats.Failures    // examples of the causes
 }
 
-// Count adds what was counted of the workflow in one datacenter. It keeps nothing of t.
+// Count adds one datacenter's tally to the workflow's result. It keeps no reference to t.
 func (m *WorkflowResult) Count(datacenter string, t *stats.Tally) {
 	if m.Requests == nil && t.HasIterations() { // the datacenters that were added so far had no finished iteration
 		earlier := m.InRequests()
@@ -140,8 +140,8 @@ func (m *WorkflowResult) Count(datacenter string, t *stats.Tally) {
 	m.ByDatacenter = append(m.ByDatacenter, part)
 }
 
-// InRequests returns what was measured of the workflow's requests; of their times, only Latency is always there. It
-// shares memory with m.
+// InRequests returns the workflow's measurements per request, not per iteration. Latency is the only timing that is
+// always set. The returned value shares memory with m.
 func (m *WorkflowResult) InRequests() stats.Requests {
 	if m.Requests != nil {
 		return *m.Requests
@@ -249,9 +249,9 @@ type JobResult struct {
 	Books     stats.Reconciliation
 	Workflows []WorkflowResult
 
-	Measures stats.Measures // of every sample in the totals
+	Measures stats.Measures // covers every sample in the totals
 	Causes   stats.Causes   // how the arrivals in the totals ended, the most frequent cause first
-	Lateness stats.Sketch   // of late entries
+	Lateness stats.Sketch   // how late the late entries arrived
 
 	Unwindowed  stats.Counts // in the totals, but in no window
 	LateEntries uint64
@@ -268,7 +268,7 @@ type JobResult struct {
 	Incident *incident.Record
 	// Measured has the totals after the warm-up. It is nil unless JobSpec.Measure is set and they fit in the message.
 	Measured *measured.Totals
-	Clocks   []jobclock.Offset // of the first workers whose wall clocks were off
+	Clocks   []jobclock.Offset // clock offsets of the first workers whose wall clocks were off
 }
 
 // HasIterations reports whether some arrivals of the job consist of several requests.
@@ -335,7 +335,7 @@ type LostStream struct {
 	At       int64  // when it was closed, by the job's clock, Unix nanoseconds
 	Why      string // in plain text
 	Next     string // the worker of the next attempt; empty when there is none
-	// Uncounted: in a closed model, there may have been any number more than AtMost.
+	// Uncounted means that AtMost is no bound: in a closed model, any number of further requests may have been sent.
 	Uncounted bool
 }
 

@@ -42,7 +42,7 @@ func requestsOK(n uint64) *stats.Requests {
 	return &stats.Requests{Counts: stats.Counts{OK: n}, Causes: stats.Causes{{Status: 200, Count: n}}}
 }
 
-func TestADatacentersRequestsAreItsArrivalsUnlessItHasOthers(t *testing.T) {
+func TestADatacentersRequestsDefaultToItsArrivals(t *testing.T) {
 	w := protocol.WorkflowResult{
 		Datacenters: []protocol.DatacenterEnd{
 			{Datacenter: "a", Totals: requestsOK(1).Counts}, {Datacenter: "b", Totals: requestsOK(2).Counts},

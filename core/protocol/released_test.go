@@ -23,7 +23,7 @@ type recorded struct {
 }
 
 // A node of the released version sends these bytes, and must understand what it gets: old fields keep their number,
-// type and meaning, and new ones are absent while they are zero.
+// type and meaning, and new fields are absent while they are zero.
 func TestMessagesOfTheReleasedVersionAreUnderstood(t *testing.T) {
 	known := map[string]wire.Message{}
 	for _, m := range messages() {
@@ -42,7 +42,7 @@ func TestMessagesOfTheReleasedVersionAreUnderstood(t *testing.T) {
 	}
 }
 
-// retired is a text field that the last release has, but needs no node to read or to send. Its number stays unused.
+// retired is a text field of the last release that no node has to read or send. Its number stays unused.
 type retired struct {
 	name   string
 	number int

@@ -19,8 +19,8 @@ type Report struct {
 	Worker      string
 	Incarnation uint64
 	Entries     []stats.Entry
-	Interim     []measured.Interim // in place of entries, while those get no acknowledgement
-	Times       []jobclock.JobTime // of the jobs in Entries, by the clocks of their attempts
+	Interim     []measured.Interim // sent in place of entries while entries get no acknowledgement
+	Times       []jobclock.JobTime // times of the jobs in Entries, by the clocks of their attempts
 }
 
 // Fields implements wire.Message.
@@ -40,7 +40,7 @@ type Relay struct {
 	Level      backpressure.Level
 	Reports    []Report
 	Complete   []Complete
-	Times      []jobclock.JobTime // of the jobs in Reports, when it was sent
+	Times      []jobclock.JobTime // clock times of the jobs in Reports when the relay was sent
 }
 
 // Fields implements wire.Message.
@@ -78,7 +78,7 @@ func (m *Mark) Fields(c *wire.Coder) {
 }
 
 // Marks carries marks from the gate through a manager to its workers. They are never withheld. The manager adds its
-// level; when only that has risen, it sends no marks with it.
+// backpressure level; to report only a higher level, it sends the message without marks.
 type Marks struct {
 	Marks []Mark
 	Level backpressure.Level
@@ -147,7 +147,7 @@ type CloseStream struct {
 	// Stopped means that the worker itself reported that it has stopped. Counted is what it had done.
 	Stopped bool
 	Counted stats.Counts
-	// Term is the one in which the manager leads: see GateHello. A request of an earlier term is refused.
+	// Term is the term in which the manager leads: see GateHello. A request of an earlier term is refused.
 	Term uint64
 	// CutOff means that the worker has stopped because it got no responses. It is only for incident records.
 	CutOff bool
@@ -218,7 +218,7 @@ func (m *NextAttempt) Fields(c *wire.Coder) {
 type NextOpened struct {
 	Attempt uint32
 	Elapsed time.Duration // at the response
-	Plan    *load.Plan    // of the shard, if it was changed or has Done; otherwise nil
+	Plan    *load.Plan    // the shard's plan, if it was changed or has Done; otherwise nil
 	Ahead   uint64        // as in load.Assignment
 }
 
@@ -236,13 +236,13 @@ type Result struct {
 	Job, Workflow string
 	Datacenter    string
 	Token         uint64
-	Incarnation   uint64 // of the manager; with Count it is the result number
+	Incarnation   uint64 // the manager's incarnation; with Count it is the result number
 	Count         uint64 // raised when the statement changes
 	Send          uint64 // numbers the tries: distinguishes a retry from a network duplicate
 	State         EndState
 	Error         string
 	Attempts      []AttemptEnd
-	Provided      []load.Value // by the first shard that provided any
+	Provided      []load.Value // values from the first shard that provided any
 	// Cancelled means that a gate had the load stopped because the job was cancelled. The receiving gate may not know
 	// that, if its predecessor could not store the cancellation.
 	Cancelled bool

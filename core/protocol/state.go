@@ -10,7 +10,7 @@ const (
 	JobQueued               // no room for it yet
 	JobDispatching          // datacenters are allocating cores
 	JobRunning              // at least one attempt was opened
-	JobCompleting           // at least one datacenter is whole, the others are waited for
+	JobCompleting           // at least one datacenter is whole; the gate waits for the other datacenters
 	JobCompleted            // every datacenter is whole
 	JobFailed               // nothing could run
 	JobCancelled            // cancelled before it ended
@@ -24,7 +24,7 @@ func (s JobState) String() string {
 	return name(names[:], int(s))
 }
 
-// Terminal reports whether the state is an end.
+// Terminal reports whether the job has ended.
 func (s JobState) Terminal() bool { return s >= JobCompleted }
 
 // Known reports whether this version knows the state.
@@ -52,13 +52,13 @@ func (s EndState) String() string {
 	return name(names[:], int(s))
 }
 
-// WorkflowState is the state of a workflow of a job. The last five are ends.
+// WorkflowState is the state of a workflow of a job. The last five states are terminal.
 type WorkflowState uint8
 
 // The states of a workflow.
 const (
 	WorkflowUnknown    WorkflowState = iota
-	WorkflowPending                  // others must complete first, or its turn has not come
+	WorkflowPending                  // other workflows must complete first, or its turn has not come
 	WorkflowDispatched               // datacenters are allocating cores
 	WorkflowRunning                  // its attempts are open
 	WorkflowCompleted                // every datacenter is whole and ran to its end
@@ -74,7 +74,7 @@ func (s WorkflowState) String() string {
 	return name(names[:], int(s))
 }
 
-// Ended reports whether the state is an end.
+// Ended reports whether the state is terminal.
 func (s WorkflowState) Ended() bool { return s >= WorkflowCompleted }
 
 // LostPolicy is what happens to a lost worker's load.

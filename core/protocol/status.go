@@ -13,8 +13,8 @@ import (
 // StatusRequest asks for the current status of a job.
 type StatusRequest struct {
 	Job      string
-	Incident bool // the response is to have the incident record, and not to wait for the ledger
-	Interim  bool // with Incident: the response is to have interim totals, even from a gate that stands by
+	Incident bool // asks for the incident record, without waiting for the ledger
+	Interim  bool // with Incident: asks for interim totals, even from a standby gate
 }
 
 // Fields implements wire.Message.
@@ -30,25 +30,25 @@ type JobStatus struct {
 	State     JobState
 	Message   string       // the reason for the state; may be empty
 	Totals    stats.Counts // all that was applied, windowed or not
-	Version   uint64       // of the snapshot: the number of merges in it
+	Version   uint64       // the number of merges in the snapshot
 	Degraded  []string     // what is lost so far, in plain text: "dc-a/w2 lost at 14:02:10 ..."
 	Elapsed   time.Duration
 	Planned   uint64 // arrivals of the whole plan; 0: not known, as in a closed model
 	Level     backpressure.Level
-	Place     uint32 // in the queue, 1 is next; 0: it does not wait
+	Place     uint32 // position in the queue, 1 is next; 0: it does not wait
 	Workflows []WorkflowStatus
 	Context   uint64        // version of the values that its workflows have provided
 	Deadline  time.Duration // how long the load may run, with the extensions granted so far
 	Causes    stats.Causes  // how the arrivals in Totals ended, the most frequent cause first
 	Waited    time.Duration // the part of Elapsed in which the job waited in the queue: it does not count for Deadline
-	MaxWait   time.Duration // that it may wait in all
+	MaxWait   time.Duration // how long the job may wait in the queue in total
 	Criteria  string        // the criteria of the JobSpec; only in the response to a StatusRequest
 	// Requests are the requests of Totals, without their times, if some arrivals are iterations, which send several;
 	// otherwise nil. See InRequests.
 	Requests *stats.Requests
 	// PlannedRequests is how many requests the iterations of the plan send if all succeed; 0: not known.
 	PlannedRequests uint64
-	Changes         []WorkflowChange // of its load, in order; Planned includes them
+	Changes         []WorkflowChange // changes of the load, in order; Planned includes them
 	Incident        *incident.Record // if a StatusRequest asks for it; in a push, if it has changed
 
 	// Only in the response to a StatusRequest for the incident record.

@@ -22,7 +22,7 @@ type Commands struct {
 
 // CommandsConfig configures Commands.
 type CommandsConfig struct {
-	Context    context.Context // ends with the owner: MustDo no longer waits
+	Context    context.Context // ends when the owner stops, and then MustDo stops waiting
 	Owner      string          // the role in refusals, as in "worker w1"
 	Bound      int             // functions that may wait, at least 1
 	RetryAfter time.Duration   // between attempts of MustDo to add to the queue, over 0

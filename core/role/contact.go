@@ -46,7 +46,7 @@ func NewContact(peer string, address core.Address) Contact {
 	return c
 }
 
-// Problem returns why the peer cannot be reached, or nil if it responds. Single calls that fail are no problem.
+// Problem returns why the peer cannot be reached, or nil if it responds. An isolated failed call does not count.
 func (c *Contact) Problem() error {
 	if text := c.problem.Load(); text != nil {
 		return errors.New(*text)

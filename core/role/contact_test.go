@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-func TestAPeerOutOfReachIsLoggedAtOnceThenSeldomAndWhenItIsBack(t *testing.T) {
+func TestAnUnreachablePeerIsLoggedAtOnceThenRarelyAndOnRecovery(t *testing.T) {
 	refused := &core.SendError{
 		To: "g:1", Definite: true, Cause: &core.UnreachableError{Address: "g:1", Reason: "connection refused"},
 	}
@@ -27,7 +27,7 @@ func TestAPeerOutOfReachIsLoggedAtOnceThenSeldomAndWhenItIsBack(t *testing.T) {
 	connected := `level=INFO msg="connected to the gate at g:1"`
 	for _, c := range []struct {
 		name  string
-		calls []error // one per second; nil is an answer
+		calls []error // one per second; nil is a successful call
 		want  []string
 	}{
 		{"answered", []error{nil, nil}, []string{connected}},

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/role"
 )
 
-func TestGroupShowsWhatWasRaised(t *testing.T) {
+func TestCounterGroupShowsOnlyNonzeroCounters(t *testing.T) {
 	var unused, raised atomic.Uint64
 	raised.Add(3)
 	var out bytes.Buffer

@@ -22,7 +22,7 @@ func TestTheNextGateIsCalledWhenOneDoesNotLead(t *testing.T) {
 		{"a", nil, false, "a"},
 		{"a", rpc.Errorf(rpc.Busy, "no room"), false, "a"},
 		{"a", rpc.Errorf(rpc.StandBy, "b leads"), true, "b"},
-		{"a", errors.New("no answer"), true, "b"}, // to an earlier call
+		{"a", errors.New("no answer"), true, "b"}, // the result of an earlier call
 		{"b", errors.New("no answer"), true, "c"},
 		{"c", rpc.Errorf(rpc.StandBy, "none leads"), true, "a"},
 	} {

@@ -16,7 +16,7 @@ import (
 
 const second = core.Instant(time.Second)
 
-func TestHowANodeThatLeavesSpendsItsTime(t *testing.T) {
+func TestAShutdownHasTwoHalves(t *testing.T) {
 	var stop role.Shutdown
 	require.False(t, stop.Begun() || stop.HalfOver(99*second) || stop.Over(99*second))
 	require.Equal(t, core.Forever, stop.UntilNext(0))
@@ -35,7 +35,7 @@ func TestHowANodeThatLeavesSpendsItsTime(t *testing.T) {
 	require.True(t, atOnce.HalfOver(0) && atOnce.Over(0))
 }
 
-func TestWhatItWaitsForIsSaidOnceEachTimeItChanges(t *testing.T) {
+func TestShutdownLogsWhatItWaitsForOnEachChange(t *testing.T) {
 	for _, c := range []struct{ says, reports []string }{
 		{[]string{"2 shares", "2 shares", "1 share", "", ""}, []string{"2 shares", "1 share", ""}},
 		{[]string{""}, []string{""}},

@@ -81,7 +81,7 @@ func (n *Node) begin(to core.Address, left time.Duration) (*call, error) {
 	return c, err
 }
 
-// sendWithin sends with a context that ends at the deadline: ctx itself, if it is timed.
+// sendWithin sends with a context that ends at the deadline. timed means that ctx already has that deadline.
 func (n *Node) sendWithin(ctx context.Context, left time.Duration, timed bool, to core.Address,
 	class core.Class, f frame) error {
 	if timed {

@@ -52,7 +52,7 @@ func (cs *coders) take() *coder {
 }
 
 func (cs *coders) give(c *coder) {
-	cs.mu.LockNow() // no interleaving point here: the preceding call of take had one
+	cs.mu.LockNow() // not a preemption point for the simulator: the preceding call of take had one
 	defer cs.mu.Unlock()
 	if len(cs.free) < maxFreeCoders {
 		cs.free = append(cs.free, c)

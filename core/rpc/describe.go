@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// reporter is an Env that writes reports about its runs, as the simulator does. Its methods affect only their text.
+// reporter is an Env that writes reports about its runs, as the simulator does. Its methods affect only the text of the
+// reports.
 type reporter interface {
 	// DescribeMessages offers a function that describes the messages of all nodes.
 	DescribeMessages(describe func(core.Message) string)

@@ -24,7 +24,7 @@ type Greeting struct{ Text string }
 
 func (m *Greeting) Fields(c *wire.Coder) { c.String(1, &m.Text) }
 
-func TestTraceSaysWhatIsCalledAndWhatIsAnswered(t *testing.T) {
+func TestTraceDescribesRequestsAndResponses(t *testing.T) {
 	world := sim.NewWorld(sim.Config{Keep: trace.All})
 	world.AddNode("b", func(env core.Env) {
 		serve(env, rpc.Config{}, func(n *rpc.Node) {

@@ -21,7 +21,7 @@
 // The error of a call says what is known about its effect. If it matches core.ErrDefinite, the request certainly
 // had no effect; if it matches core.ErrIndefinite, it may have had one. A *[RemoteError] in the chain is the
 // peer's own response; without one the request was never sent, or was sent and got no response. A Node retries nothing,
-// because only the caller knows whether a repeated request is harmless. A caller that does uses a [RetryPolicy].
+// because only the caller knows whether a repeated request is harmless. A caller that retries uses a [RetryPolicy].
 //
 // A request carries the remaining time, not a time of day, so the clocks of two nodes need not agree. The callee
 // counts from the arrival of the request, so its deadline is later than the caller's by the time on the network.

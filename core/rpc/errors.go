@@ -16,7 +16,7 @@ type Code uint16
 // A handler must return one of the definite codes only if the request had no effect.
 const (
 	Invalid       Code = 1 + iota // definite: the request is wrong, and repeating it does not help
-	NotFound                      // definite: what the request names does not exist here
+	NotFound                      // definite: the object that the request names does not exist here
 	Conflict                      // definite: the request contradicts the current state
 	Busy                          // definite: no capacity now; a later request may succeed
 	NotOwner                      // definite: another node is responsible

@@ -28,13 +28,13 @@ const (
 type frame struct {
 	kind        kind
 	id          uint64        // chosen by the caller, echoed by reply, refusal and cancellation
-	timeout     time.Duration // of a request: the time left to the caller; of a refusal: RemoteError.RetryAfter
-	method      string        // of a request or notification that is sent
+	timeout     time.Duration // in a request: the time left to the caller; in a refusal: RemoteError.RetryAfter
+	method      string        // set in an outgoing request or notification
 	methodBytes []byte        // the method as received: bytes, so that looking it up needs no copy
-	code        Code          // of a refusal
+	code        Code          // set in a refusal
 	detail      string
 	body        payload
-	references  []reference // of a preloadedRequest
+	references  []reference // set in a preloadedRequest
 }
 
 // payload is the body of a frame: bytes, or a message that is encoded together with the frame. In a received

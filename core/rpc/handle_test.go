@@ -144,7 +144,7 @@ func TestCancellationReachesTheHandler(t *testing.T) {
 	})
 }
 
-// While one cancellation waits for a broken connection, another one is dropped, because CallsOut is 1.
+// While one cancellation waits for a broken connection, a second cancellation is dropped, because CallsOut is 1.
 func TestTasksThatSendCancellationsAreBounded(t *testing.T) {
 	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
 		w.AddNode("b", func(env core.Env) { listen(env) })

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// methodPreload takes a piece, and responds with a receipt.
+// methodPreload is the RPC method whose request is a piece, and whose response is a receipt.
 const methodPreload = "rpc.preload"
 
 const (
@@ -24,16 +24,17 @@ const (
 	pieceTime = 200 * time.Millisecond
 )
 
-// Preload sends large parts of a request ahead of it, in pieces that the peer acknowledges one by one. So the
-// transfer takes as long as the link needs, delays other messages by about 200 ms, and continues after an error where
-// it has stopped. A part that the peer still has is not sent again, nor is one that another call is sending.
+// Preload sends large parts of a request ahead of it, in pieces that the peer acknowledges one by one. So the transfer
+// takes as long as the link needs, delays other messages by about 200 ms, and resumes after an error where it has
+// stopped. A part is not sent again if the peer still has it, or if another call is sending it.
 //
 // parts are messages that are nested in the request, in the order of their fields, or the request itself. A call with
-// the returned context refers to them instead of containing them. It is refused as Busy if the peer has dropped one.
+// the returned context refers to them instead of containing them. That call is refused as Busy if the peer has dropped
+// a part.
 //
 // If ctx is the result of WithTimeout, the transfer does not count toward that timeout: each piece gets the time that
-// is left now, and so does the returned context. Parts up to 16 KiB stay in the request, and so do all parts for a
-// peer without Config.Preloads. An error is a definite *CallError. Always call cancel.
+// is left now, and so does the returned context. Parts up to 16 KiB stay in the request, and so do all parts for a peer
+// without Config.Preloads. An error is a definite *CallError. Always call cancel.
 func (n *Node) Preload(ctx context.Context, to core.Address, class core.Class, parts ...wire.Message) (
 	_ context.Context, cancel context.CancelFunc, _ error,
 ) {
@@ -81,7 +82,7 @@ type largePart struct{ data, digest []byte }
 type transfer struct {
 	node    *Node
 	ctx     context.Context
-	timeout time.Duration // of each piece
+	timeout time.Duration // for each piece
 	to      core.Address
 	class   core.Class
 }
@@ -114,9 +115,9 @@ func (s *outgoingParts) release(key outgoingKey) {
 	s.keys = slices.DeleteFunc(s.keys, func(k outgoingKey) bool { return k == key })
 }
 
-// send returns when the peer has all of a part. The peer takes only the piece that continues what it has, so two
-// transfers of one part would waste each other's pieces. The later one therefore only asks for the progress, until the
-// earlier one ends. So it still has its own timeout and reports.
+// send returns when the peer has all of a part. The peer accepts only the piece that continues what it has, so two
+// concurrent transfers of one part would waste each other's pieces. The later transfer therefore only polls the peer
+// for progress until the earlier transfer ends. Polling keeps its own timeout and progress reports working.
 func (t transfer) send(part largePart) error {
 	n, key := t.node, outgoingKey{t.to, string(part.digest)}
 	report, _ := t.ctx.Value(progressKey{}).(func(sent, size int) error)
@@ -200,7 +201,7 @@ func withReferences(f frame, parts []largePart) frame {
 
 // piece is some bytes of a large part.
 type piece struct {
-	digest []byte // of the part
+	digest []byte // digest of the whole part
 	offset uint64
 	data   []byte
 }

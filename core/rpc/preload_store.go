@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	maxPreloaded = 32 << 20 // bytes of all parts; beyond that, the least recently used one is dropped
+	maxPreloaded = 32 << 20 // bytes of all parts; beyond that, the least recently used part is dropped
 	partOverhead = 4 << 10  // added to the size of each part, so that maxPreloaded also bounds their number
 	// partLifetime is how long a part is kept after its last use. Its sender may first have to serve other peers.
 	partLifetime = 5 * time.Minute
@@ -19,7 +19,7 @@ func droppedError() error { return Errorf(Busy, "a part that was sent ahead is n
 
 // partStore has the parts that peers have preloaded. Only the receiving task uses it.
 type partStore struct {
-	parts []storedPart // the least recently used one first
+	parts []storedPart // least recently used first
 	size  int
 }
 
@@ -29,7 +29,7 @@ type storedPart struct {
 	usedAt core.Instant
 }
 
-// partKey names the sender, too: no peer can read or replace the part of another one.
+// partKey identifies a part. It includes the sender, so that no peer can read or replace another peer's part.
 type partKey struct {
 	sender core.Address
 	peer   core.Peer
@@ -44,7 +44,7 @@ func keyOf(r Responder, digest []byte) partKey {
 	return key
 }
 
-// use returns a part, which may be incomplete, or nil.
+// use returns a part, which may be incomplete, and marks it as recently used. It returns nil for an unknown key.
 func (s *partStore) use(key partKey, now core.Instant) *storedPart {
 	i := slices.IndexFunc(s.parts, func(p storedPart) bool { return p.partKey == key })
 	if i < 0 {

@@ -22,8 +22,8 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// conversation is what two nodes of the last release sent over one TCP connection: a call with 100 bytes and
-// its answer, and one with 33,000.
+// conversation is what two nodes of the last release sent over one TCP connection: two calls, with 100 and 33,000
+// bytes, and their responses.
 type conversation struct{ Caller, Callee []byte }
 
 func releasedConversation(t *testing.T) (c conversation) {
@@ -61,7 +61,8 @@ func frames(t *testing.T, r io.Reader, count int) (all [][]byte) {
 	return all
 }
 
-// framesEach is how many frames each side sent: a hello, a short message, the begin of a long one and its two parts.
+// framesEach is how many frames each side sent: a hello, a short message, and the header and two parts of a long
+// message.
 const framesEach = 5
 
 // greeting returns what one side sent before its first message.
@@ -137,7 +138,7 @@ func TestACalleeOfTheReleasedVersionIsUnderstood(t *testing.T) {
 
 // answering returns a recorded frame with the call's number replaced by the number in another frame.
 func answering(recorded, other []byte) []byte {
-	number := func(frame []byte) []byte { // the second field of each, 8 bytes wide
+	number := func(frame []byte) []byte { // the frame's second field, 8 bytes wide
 		at := bytes.IndexByte(frame[8:], 2<<3|1) + 9
 		return frame[at : at+8]
 	}

@@ -39,9 +39,9 @@ type admission uint8
 
 const (
 	admitted  admission = iota
-	full                // too many are being handled
-	duplicate           // the same one is being handled
-	draining            // the node stops
+	full                // too many requests are being handled
+	duplicate           // the same request is being handled
+	draining            // the node is stopping
 )
 
 // admit registers a request, or a notification, which has no key.

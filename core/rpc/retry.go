@@ -14,9 +14,9 @@ import (
 // (full jitter, after Marc Brooker's "Exponential Backoff And Jitter", AWS 2015), so that many callers that fail
 // together do not retry together. A caller that was refused with a RemoteError.RetryAfter waits at least that long.
 type RetryPolicy struct {
-	Timeout time.Duration // of one call
+	Timeout time.Duration // time limit of one call
 	First   time.Duration // the maximum of the first wait; over 0
-	Most    time.Duration // where doubling ends; at least First
+	Most    time.Duration // the longest wait, at which doubling ends; at least First
 }
 
 // shortTimeout is the timeout of the first call in a rare branch.

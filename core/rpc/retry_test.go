@@ -34,7 +34,7 @@ func TestWaitsDoubleWithinTheirBounds(t *testing.T) {
 	require.Greater(t, maxWait, 900*time.Millisecond, "waits do not grow to Most")
 }
 
-func TestCallEndsWithAnAnswerARefusalOrTheCallersWord(t *testing.T) {
+func TestCallEndsOnAReplyARefusalOrWhenTheCallerGivesUp(t *testing.T) {
 	broken := errors.New("connection broken")
 	busy, refused := rpc.Errorf(rpc.Busy, "later"), rpc.Errorf(rpc.NotFound, "never")
 	for name, want := range map[string]struct {

@@ -239,7 +239,7 @@ func TestReplyAndCancellationHaveTheClassOfTheRequest(t *testing.T) {
 	})
 }
 
-func TestRegisteringAHandlerWronglyIsAMistakeOfTheProgram(t *testing.T) {
+func TestRegisteringAHandlerWronglyPanics(t *testing.T) {
 	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
 		w.Workload(w.AddNode("a", func(core.Env) {}), "register", func(env core.Env) {
 			n := must(rpc.New(env, must(env.Listen("tcp", ":1")), rpc.Config{}))
@@ -267,7 +267,7 @@ func TestConfigOutOfBoundsIsRefused(t *testing.T) {
 	}
 }
 
-// Two processes with the same name each get their own answers, and each can be called back.
+// Two processes with the same name each get their own responses, and each can be called back.
 func TestAnswersAndCallsReachTheProcessThatAsked(t *testing.T) {
 	simulate(t, func(t assert.TestingT, w *sim.World) {
 		w.AddNode("server", func(env core.Env) {

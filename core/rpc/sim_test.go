@@ -82,8 +82,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// echo returns its input after a delay, whose milliseconds are the first byte. The caller's end does not shorten
-// it.
+// echo returns its input after a delay, whose milliseconds are the first byte. It ignores the caller's cancellation.
 func echo(env core.Env) rpc.Handler {
 	return func(_ context.Context, _ core.Address, body []byte) ([]byte, error) {
 		_ = env.Sleep(env.Context(), time.Duration(body[0])*ms)
@@ -91,13 +90,13 @@ func echo(env core.Env) rpc.Handler {
 	}
 }
 
-// raw is a node without rpc, to inspect frames and to send some that no Node would send.
+// raw is a node without rpc, to inspect frames and to send frames that no Node would send.
 type raw struct {
 	env      core.Env
 	endpoint core.Endpoint
 }
 
-// packet is the frame as documented, field by field: older and newer peers must agree on it.
+// packet is the frame as documented, field by field: peers of different releases must agree on it.
 type packet struct {
 	Kind    uint8 // request, notification, reply, refusal, cancellation
 	ID      uint64

@@ -39,7 +39,7 @@ func (n *Node) withGrace(stop, serving context.Context) (handlers context.Contex
 			cancelHandlers()
 			_ = idle.Wait(serving, afterGrace) // A handler that ignores its context loses its response.
 		}
-		_ = n.endpoint.Close() // Unlike an exit, it delivers the last responses. It fails only if it is closed already.
+		_ = n.endpoint.Close() // Unlike an exit, Close delivers the last responses. Only a second Close fails.
 	})
 	return handlers, end
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Books is a job's accounting: what its owner applied, and what it knows to be missing.
+// Books is a job's accounting: what the owning gate applied, and what it knows to be missing.
 type Books struct {
 	Applied    Counts                    // the newest revisions of all windows + Unwindowed
 	Unwindowed [UnwindowedReasons]Counts // the part of Applied that is in no window, by reason
@@ -26,7 +26,7 @@ type Account struct {
 	Position uint64 // position in the schedule, as of entry Last
 	Final    bool   // its final entry was applied
 	Closed   bool
-	Broken   string // why it was broken; empty if it was not
+	Broken   string // why an entry broke the stream; empty if none did
 
 	RefusedEntries uint64 // entries that came after the stream was closed
 	Answered       bool   // its worker reported its total counts after the close
@@ -36,7 +36,7 @@ type Account struct {
 
 	Covered  uint64 // windows in which the stream is counted
 	Expected uint64 // windows in which the stream should be counted
-	Merged   uint64 // cut entries that were merged into others
+	Merged   uint64 // entries that the worker merged into other entries
 }
 
 // Total is what was applied for one workflow in one datacenter.

@@ -14,7 +14,7 @@ import (
 
 // Bounds of a list of causes.
 const (
-	MaxCauses       = 64  // distinct causes; further ones are counted under OtherCauses
+	MaxCauses       = 64  // distinct causes; further causes are counted under OtherCauses
 	MaxCauseName    = 100 // bytes
 	MaxCauseExample = 300 // bytes
 )
@@ -23,14 +23,14 @@ const (
 const (
 	// OtherCauses is the cause of arrivals that ended in more than MaxCauses different ways.
 	OtherCauses = "other causes"
-	// NoCause is the cause of arrivals without a reported one: their engine set none, or a ledger has stored none.
+	// NoCause stands for arrivals without a reported cause: their engine set none, or a ledger has stored none.
 	NoCause = "cause not reported"
 )
 
 // Cause is one way in which arrivals ended, and their number.
 type Cause struct {
-	Outcome Outcome // of each of these arrivals
-	Status  uint16  // of the responses; 0 if there were none
+	Outcome Outcome // the outcome of each of these arrivals
+	Status  uint16  // status code of the responses; 0 if there were none
 	Name    string  // what happened, such as "connection refused"; empty if Status shows it
 	Count   uint64
 	Example string // the text of one of the errors, without secrets; empty if there was no error
@@ -54,11 +54,11 @@ func (c *Cause) Fields(w *wire.Coder) {
 }
 
 // Causes lists how arrivals ended, each cause once. For each outcome the counts add up to the Counts of the same
-// arrivals, unless some have none: see NoCause.
+// arrivals, unless some arrivals have no cause: see NoCause.
 type Causes []Cause
 
-// countUpTo adds n arrivals to their cause and returns it, so that the caller can add an example to a new one. The list
-// has at most limit causes, and OtherCauses.
+// countUpTo adds n arrivals to their cause and returns it, so that the caller can add an example to a new cause. The
+// list has at most limit causes; further arrivals are counted under OtherCauses.
 func (c *Causes) countUpTo(limit int, outcome Outcome, status uint16, name string, n uint64) *Cause {
 	for i := range *c {
 		if known := &(*c)[i]; known.Status == status && known.Outcome == outcome && known.Name == name {
@@ -104,7 +104,7 @@ func (c *Causes) merge(o Causes, limit, maxExample int) {
 	}
 }
 
-// byOutcome returns the number of arrivals in the list, by outcome. fits is false if one exceeds 64 bits. Outcomes
+// byOutcome returns the number of arrivals in the list, by outcome. fits is false if a sum exceeds 64 bits. Outcomes
 // that this version does not know are ignored.
 func (c Causes) byOutcome() (sums [outcomes]uint64, fits bool) {
 	over := uint64(0)

@@ -45,7 +45,7 @@ func TestSamplesAreCountedByCause(t *testing.T) {
 	require.Empty(t, tally.Causes)
 }
 
-func TestTheErrorOfASampleIsFormattedOnlyForItsFirst(t *testing.T) {
+func TestOnlyTheFirstErrorOfACauseIsFormatted(t *testing.T) {
 	var tally Tally
 	formatted := counting(0)
 	for range 100 {
@@ -102,7 +102,7 @@ func TestTextsOfCausesAreBounded(t *testing.T) {
 	require.Len(t, merged[0].Example, MaxCauseExample-1)
 }
 
-func TestCausesThatNoCountsAllowAreRefused(t *testing.T) {
+func TestCausesThatContradictTheCountsAreRefused(t *testing.T) {
 	counts := Counts{OK: 2, Failed: math.MaxUint64 - 2, NoResources: 0}
 	for want, causes := range map[string]Causes{
 		"":                        {{Outcome: OK, Count: 1}, {Outcome: OK, Status: 200, Count: 1}},

@@ -36,9 +36,9 @@ type Collector struct {
 	job         string
 	config      Config
 	streams     map[Stream]*stream
-	shards      map[shard]*stream // the newest attempt
+	shards      map[shard]*stream // the newest attempt of each shard
 	ordered     []*stream         // in the order of their opening
-	recent      *stream           // the last one looked up
+	recent      *stream           // the last stream that was looked up
 	groups      []*group          // in the order of their first opening
 	datacenters []datacenterState // ascending by name
 
@@ -49,12 +49,12 @@ type Collector struct {
 	ended         bool
 
 	held           []heldWindow // ascending by window
-	open           int          // held[open:] are the open ones
+	open           int          // held[open:] are the open windows
 	pending        []*window    // closed, and changed since they were last taken
 	droppedThrough int64
 
 	total   Counts // everything applied
-	planned uint64 // total plus what workers of closed streams counted beyond it: fits 64 bits
+	planned uint64 // total plus what workers of closed streams counted beyond it; always fits in 64 bits
 	outside [UnwindowedReasons]Counts
 	late    uint64
 	lag     Sketch // how late the late entries were
@@ -77,11 +77,11 @@ type group struct {
 	workflow   string
 	applied    Counts    // the sum of its streams
 	outside    Counts    // applied, and in no window
-	measures   Measures  // of entries in no held window: dropped or never in a window
-	causes     Causes    // of everything applied
-	steps      Steps     // of everything applied
-	requests   *Requests // of everything applied: see Tally
-	failures   Failures  // examples of everything applied
+	measures   Measures  // measures of entries in no held window: dropped or never in a window
+	causes     Causes    // causes of all applied entries
+	steps      Steps     // steps of all applied entries
+	requests   *Requests // requests of all applied entries: see Tally
+	failures   Failures  // examples of failures from all applied entries
 }
 
 // datacenterState is a datacenter that reports complete windows.
@@ -118,7 +118,7 @@ func (d *datacenterState) delayedSince(now Time, config Config) Time {
 	if now.Sub(d.lastMessage) > config.LiveWithin {
 		since = d.lastMessage
 	}
-	if since < d.catchUp { // A further silence interrupts the catching up, however long it lasts.
+	if since < d.catchUp { // A new silence that begins while catching up continues the earlier silence.
 		since = min(since, d.silentSince)
 	}
 	return max(since, now.Add(-maxSilence))

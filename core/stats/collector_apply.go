@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Apply applies one entry from source if it is the next of its stream. It does not keep e.
+// Apply applies one entry from source if it is the next of its stream. It keeps no reference to e.
 func (c *Collector) Apply(e *Entry, source Source, now Time) Receipt {
 	c.advance(now)
 	r := c.apply(e, source)
@@ -130,7 +130,7 @@ func (c *Collector) count(s *stream, e *Entry, failures Failures) Receipt {
 }
 
 // lateness returns how long after its window's end an entry arrives; 0 if it arrives before. A window before 1970
-// counts as the last one of 1969: k comes from a peer, and its end may not fit a Time.
+// counts as the last window of 1969: k comes from a peer, and its end may not fit a Time.
 func (c *Collector) lateness(k int64) time.Duration {
 	if k > c.farthest {
 		return 0

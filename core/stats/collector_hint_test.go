@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A hint is a datacenter's report that its windows are complete up to some window: see Collector.Complete.
 func TestAHintClosesOnlyWhatEveryLiveDatacenterSaysIsComplete(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
@@ -48,7 +49,7 @@ func TestASilentDatacenterIsNotWaitedFor(t *testing.T) {
 	require.True(t, c.HasPending(at(0).Add(config.LiveWithin+1)), "west was last heard too long ago")
 }
 
-func TestNobodyLiveIsNoHint(t *testing.T) {
+func TestNoWindowClosesEarlyWithoutALiveDatacenter(t *testing.T) {
 	config := DefaultConfig()
 	config.ClosingTolerance, config.MaximumAge = time.Minute, 2*time.Minute
 	c, err := NewCollector("job", config, testStart)
@@ -59,7 +60,7 @@ func TestNobodyLiveIsNoHint(t *testing.T) {
 	require.False(t, c.HasPending(at(0).Add(10*time.Second)))
 }
 
-func TestAHintNeverClosesWhatStartsTooFarAhead(t *testing.T) {
+func TestCompleteNeverClosesAWindowThatStartsTooFarAhead(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
 	c.Complete("east", 1<<62, at(0))
@@ -69,7 +70,7 @@ func TestAHintNeverClosesWhatStartsTooFarAhead(t *testing.T) {
 		"the hint was for what could be known then")
 }
 
-func TestTimeThatFallsIsTakenAsTheLast(t *testing.T) {
+func TestTheCollectorsTimeNeverGoesBack(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
 	c.Apply(s.report(0, 1), testSource, at(0))

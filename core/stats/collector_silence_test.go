@@ -7,13 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A gate, a manager or the network between them that stands still delays entries. They belong to their windows all the
-// same, also when only a part of them has arrived with the first message.
+// A stall of a gate, a manager or the network between them delays entries. The entries must still count in their
+// windows, even if the first message after the stall brings only some of them.
 func TestEntriesFromASilenceCountInTheirWindows(t *testing.T) {
 	for _, test := range []struct {
 		name    string
-		silence time.Duration // of the datacenter
-		later   time.Duration // from its next message to the entry
+		silence time.Duration // how long the datacenter is silent
+		later   time.Duration // time from its next message to the entry
 		want    Result
 	}{
 		{"none", 0, 0, Applied},

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// collectorState is a Collector as it is stored. Its long lists are messages of their own.
+// collectorState is a Collector as it is stored. Its long lists are encoded as separate messages.
 type collectorState struct {
 	now, closedThrough, droppedThrough, oldest, farthest int64
 
@@ -22,7 +22,7 @@ type collectorState struct {
 	evicted        uint64
 	datacenters    []datacenterState
 	groups         []group
-	streams, holds []byte // streamList, windowList
+	streams, holds []byte // an encoded streamList and windowList
 }
 
 // Fields implements wire.Message.
@@ -77,7 +77,7 @@ type streamList struct{ list []stream }
 // Fields implements wire.Message.
 func (l *streamList) Fields(c *wire.Coder) { wire.List(c, 1, &l.list) }
 
-// Fields implements wire.Message. The group and the position among the streams follow from the order.
+// Fields implements wire.Message. The stream's group and index are not encoded: restoreStream computes them.
 func (s *stream) Fields(c *wire.Coder) {
 	wire.Nested(c, 1, &s.id)
 	wire.Nested(c, 2, &s.source)

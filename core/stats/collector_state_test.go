@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// restore replaces the owner by one with the state that it has stored.
+// restore replaces the model's Collector with a new Collector that is restored from the stored state.
 func (m *model) restore(t *rapid.T) {
 	state := m.owner.State()
 	restored, err := RestoreCollector("job", m.config, state)

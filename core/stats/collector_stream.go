@@ -5,7 +5,7 @@ import (
 	"math/bits"
 )
 
-// stream is the owner's state of one stream.
+// stream is the Collector's state of one stream.
 type stream struct {
 	id     Stream
 	source Source
@@ -19,7 +19,7 @@ type stream struct {
 	broken     error
 
 	opened, ended           int64 // the windows in which it was opened and closed, by the job's clock
-	firstWindow, lastWindow int64 // of its first and last applied entry, once next > 1
+	firstWindow, lastWindow int64 // the windows of its first and last applied entry, once next > 1
 	lastCounted             int64 // the last window in which it was counted, if covered > 0
 	covered                 uint64
 	merged                  uint64
@@ -45,13 +45,13 @@ type Closing struct {
 	Source   Source
 	Last     uint64 // the last number that was applied; nothing beyond it ever will be
 	Applied  Counts
-	Position uint64 // of the schedule, in the last applied entry
+	Position uint64 // position in the schedule, as of the last applied entry
 	Final    bool   // its final entry was applied: there is no remainder
 }
 
-// Open accepts entries of a stream from source. A shard's first attempt is 1; a later one follows a closed one
-// without a final entry. Opening the same stream again for the same source has no effect. Errors match ErrInvalid,
-// ErrStream or ErrEnded.
+// Open starts accepting entries of a stream from source. A shard's first attempt is 1; a later attempt may be opened
+// only after the previous attempt was closed without a final entry. Opening the same stream again for the same source
+// has no effect. Errors match ErrInvalid, ErrStream or ErrEnded.
 func (c *Collector) Open(id Stream, source Source, now Time) error {
 	c.advance(now)
 	if err := id.Validate(); err != nil {
@@ -103,7 +103,7 @@ func (c *Collector) Close(id Stream, due Due, now Time) (Closing, error) {
 }
 
 // Answer records a worker's response to a close. What the worker counted beyond the applied entries counts as refused.
-// A greater response replaces a smaller one. Errors match ErrStream.
+// A response with greater counts replaces an earlier response. Errors match ErrStream.
 func (c *Collector) Answer(a Statement, source Source) error {
 	s := c.streams[a.Stream]
 	if s == nil || !s.closed || s.source != source {
@@ -137,8 +137,8 @@ func (c *Collector) Account(id Stream) (Account, bool) {
 	return s.account(), true
 }
 
-// find returns a stream. Entries arrive grouped by stream, mostly in the same order each time, so it first tries
-// the last stream and the one that was opened after it.
+// find returns a stream. Entries arrive grouped by stream, mostly in the same order each time, so it first tries the
+// last stream that it found, and then the stream that was opened next.
 func (c *Collector) find(id Stream) *stream {
 	if c.recent != nil && c.recent.id == id {
 		return c.recent

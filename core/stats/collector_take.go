@@ -94,8 +94,8 @@ func (c *Collector) Logged(k int64, revision uint32) {
 }
 
 // Drop forgets windows, oldest first, that cannot change any more (too old, or the job has ended) and whose newest
-// revision is in the push log; it stops at the first other one. It returns how many it dropped. A dropped window
-// never opens again.
+// revision is in the push log. It stops at the first window that it must keep, and returns how many it dropped. A
+// dropped window never opens again.
 func (c *Collector) Drop(now Time) int {
 	c.advance(now)
 	n := 0

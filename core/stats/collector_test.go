@@ -192,7 +192,7 @@ func TestALateEntryMakesTheNextRevision(t *testing.T) {
 	require.Zero(t, accounting.UnwindowedTotal())
 }
 
-func TestWhatNoWindowCanTakeIsUnwindowedAndLoud(t *testing.T) {
+func TestAnEntryThatFitsNoWindowIsCountedAsUnwindowed(t *testing.T) {
 	config := DefaultConfig()
 	c := newTestCollector(t, testStart)
 	now := at(100)
@@ -273,6 +273,7 @@ func TestADroppedWindowNeverOpensAgain(t *testing.T) {
 	require.Zero(t, held)
 }
 
+// When too many windows are held, the oldest is evicted, but its counts stay in the totals.
 func TestTooManyWindowsCostTheOldestItsPlaceAndNoCount(t *testing.T) {
 	config := DefaultConfig()
 	config.Held, config.MaximumAge = 16, time.Minute

@@ -9,17 +9,17 @@ import (
 // window is a window that the Collector holds.
 type window struct {
 	k        int64
-	revision uint32 // as of the last take
+	revision uint32 // the revision when the window was last taken (see TakeClosed)
 	logged   uint32 // the greatest revision that is in the push log
-	dirty    bool   // changed since the last take
-	parts    []part // by group; one without entries is empty
+	dirty    bool   // changed since it was last taken
+	parts    []part // indexed by group; a part without entries is empty
 }
 
 // part is what a group's streams counted in a window.
 type part struct {
 	streams, entries, merged uint32
 	tally                    Tally
-	taken                    Counts // the tally's counts as of the last take
+	taken                    Counts // the tally's counts when the window was last taken
 }
 
 // heldWindow stores a window next to its number, so that a search stays in contiguous memory.
@@ -112,7 +112,7 @@ func (c *Collector) touch(w *window) {
 	}
 }
 
-// closeThrough closes all windows up to k. Each open one has changes that have not been taken.
+// closeThrough closes all windows up to k. Every open window has changes that have not been taken.
 func (c *Collector) closeThrough(k int64) {
 	if k <= c.closedThrough {
 		return
@@ -131,7 +131,7 @@ func (c *Collector) closeHeld() {
 	}
 }
 
-// evict drops the oldest held window even if it has changes: these count as outside all windows.
+// evict drops the oldest held window even if it has changes, which then count as unwindowed.
 func (c *Collector) evict() {
 	w := c.held[0].w
 	for i := range w.parts {

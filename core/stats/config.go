@@ -13,19 +13,19 @@ import (
 type Config struct {
 	// Size of a window: 50 ms to 1 minute.
 	Size time.Duration
-	// DriftTolerance is how much workers' clocks may differ from the owner's before their entries are late: 0 to
+	// DriftTolerance is how much workers' clocks may differ from the gate's clock before their entries are late: 0 to
 	// 10 s. It requires clocks that are synchronised that well; NTP in one datacenter achieves 50 ms.
 	DriftTolerance time.Duration
 	// ClosingTolerance is how much longer a window stays open for entries in transit: 0 to 1 minute.
 	ClosingTolerance time.Duration
-	// MaximumAge is how long after its end a window can still get a revision, and how far ahead of the owner's
-	// clock it may start: DriftTolerance + ClosingTolerance to 10 minutes. Time during which a datacenter was silent,
-	// or had to send lost entries again, up to a minute, does not count.
+	// MaximumAge is how long after its end a window can still get a revision, and how far ahead of the gate's clock it
+	// may start: DriftTolerance + ClosingTolerance to 10 minutes. Time during which a datacenter was silent, or had to
+	// send lost entries again, up to a minute, does not count.
 	MaximumAge time.Duration
-	// LiveWithin is how recently a datacenter must have sent a message for windows to wait for its "complete
-	// through": 1 ms to 1 minute.
+	// LiveWithin is how recently a datacenter must have sent a message for windows to wait until it reports them as
+	// complete: 1 ms to 1 minute.
 	LiveWithin time.Duration
-	// Held bounds the windows that a job keeps: FewestHeld, 16, to 65,536.
+	// Held bounds the windows that a job keeps: FewestHeld (16) to 65,536.
 	Held uint32
 }
 

@@ -22,7 +22,8 @@ func TestWhatWasExecutedIsAppliedOrRefusedWhateverTheNetworkDoes(t *testing.T) {
 	})
 }
 
-// balance compares the view of every participant with the truth. At rest nothing may be missing.
+// balance compares the view of every participant with what was really executed. rest means that all messages have been
+// delivered, so nothing may be missing.
 func (m *model) balance(t require.TestingT, rest bool) {
 	if rest {
 		m.show(t, m.owner.TakeAll(m.clock.At(m.now)))
@@ -77,8 +78,7 @@ func (m *model) windowsBalance(t require.TestingT, accounting *Books) {
 	require.Zero(t, held+open, "all is logged and the job has ended")
 }
 
-// measuresBalance compares the sketches with the tapped samples, byte for byte, where no stream was
-// closed early.
+// measuresBalance compares the sketches with the recorded samples, byte for byte, where no stream was closed early.
 func (m *model) measuresBalance(t require.TestingT) {
 	truth := map[string]*Tally{"east": {}, "west": {}}
 	for i, w := range m.workers {

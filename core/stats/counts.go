@@ -14,10 +14,10 @@ type Reason uint8
 
 const (
 	NotStarted  Reason = iota // the maximum number of requests was in flight: the generator was saturated
-	CutOff                    // no manager responded to the worker, or a change reached it too late
+	CutOff                    // no manager responded to the worker, or a change of the plan reached it too late
 	Cancelled                 // the job was cancelled, or its deadline passed
-	WorkerLost                // no worker ran the shard: one was dead, and its successor had not started
-	Reasons                   // the number of reasons in Counts.NotSent: those above
+	WorkerLost                // no worker ran the shard: its worker was dead, and the successor had not started
+	Reasons                   // the number of reasons above, which index Counts.NotSent
 	NoResources               // the load generator ran out of files, ports or memory; in Counts.NoResources
 	NotRun                    // the shard was never started, and never will be; in Line.NotRun
 )
@@ -42,7 +42,7 @@ func (r Reason) String() string {
 }
 
 // Counts is the number of a plan's arrivals by how they ended. Each arrival is counted once, when it has ended. The
-// fields from Followed on are in no sum of arrivals.
+// fields from Followed on do not count arrivals, so Sent and Planned leave them out.
 type Counts struct {
 	OK          uint64          // a response: status under 400, checks passed
 	Failed      uint64          // any other response, a refused connection, or a failed DNS lookup

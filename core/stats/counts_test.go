@@ -70,7 +70,7 @@ func TestCountsAddRefusesWhatDoesNotFit(t *testing.T) {
 	})
 }
 
-func TestCountsSubRefusesAFall(t *testing.T) {
+func TestCountsSubRefusesADecrease(t *testing.T) {
 	a := Counts{OK: 5, NotSent: [Reasons]uint64{CutOff: 1}}
 	_, ok := a.Sub(Counts{OK: 5, NotSent: [Reasons]uint64{CutOff: 2}})
 	require.False(t, ok)

@@ -22,8 +22,9 @@
 // and at the end: planned = sent + not sent, sent = executed = ok + failed + unknown, and executed = applied +
 // refused + lost. Reconciliation reports whether these balance and what is missing.
 //
-// Times are of type [Time]: nanoseconds since the Unix epoch on some clock. A job's owner reads its wall clock once and
-// adds monotonic time from then on ([Clock]), so the job's clock never jumps. Workers measure their offset to it.
+// Times are of type [Time]: nanoseconds since the Unix epoch on some clock. The gate that owns a job reads its wall
+// clock once and adds monotonic time from then on ([Clock]), so the job's clock never jumps. Workers measure their
+// offset to it.
 //
 // It is not guaranteed that two workers' windows cover the same real time (their clocks may differ by up to the
 // drift tolerance without notice), or that a closed window never changes. For what a dead worker did but did not

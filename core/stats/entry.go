@@ -7,34 +7,34 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Entry is what one stream did in one window: a difference, and the state after it. It never changes once it was
-// passed to the network, so a number always has the same content.
+// Entry is what one stream did in one window: a delta, and the state after it. It never changes once it was passed to
+// the network, so a sequence number always has the same content.
 type Entry struct {
 	Stream     Stream
 	N          uint64 // sequence number, from 1 in each attempt; 0 until the entry is first sent
-	K          int64  // the window; never decreases in a stream, and several entries may have the same one
+	K          int64  // the window; never decreases in a stream, and several entries may share a window
 	Delta      Counts
-	Measures   Measures // of the samples in Delta; each sketch has all of them, or none if nothing is measured
+	Measures   Measures // sketches of the samples in Delta; each has all samples, or none if nothing is measured
 	Cumulative Counts   // the sum of Delta and the deltas of all earlier entries
 	// Position is how many arrivals of the shard's schedule were due, at least Cumulative.Planned(); the difference
 	// is in flight. In a closed model it is how many were started.
 	Position uint64
 	Final    bool      // it is the last entry of its stream
-	Merged   uint32    // how many other cut entries were merged into this one; over 0 only under backpressure
+	Merged   uint32    // how many other entries were merged into this entry; over 0 only under backpressure
 	Span     uint32    // how many windows before K the oldest merged entry belongs to
-	Causes   Causes    // of Delta
-	Steps    Steps     // since the entry before; an iteration's steps may be in earlier entries than the iteration
+	Causes   Causes    // causes of the arrivals in Delta
+	Steps    Steps     // steps since the previous entry, possibly of iterations that have not ended yet
 	Requests *Requests // the requests of iterations since the previous entry: see Tally
 	Failures Failures  // examples of the causes
 	Followed Followed
 
-	// Divided means that the worker has separated the measured requests from the others, such as warm-up requests. It
-	// is false if the job keeps no measured totals.
+	// Divided means that the worker has separated the measured requests from unmeasured requests, such as those of the
+	// warm-up. It is false if the job keeps no measured totals.
 	Divided  bool
-	At       Time   // by the job's clock, when a divided entry was cut
+	At       Time   // when a Divided entry was made, by the job's clock
 	Measured *Tally // as in Tally
-	// Waiting has, as the Service of each step, how long the measured requests in flight had waited at least when the
-	// entry was cut. The step without a name stands for all requests.
+	// Waiting has, as the Service of each step, lower bounds of how long the measured requests in flight had waited
+	// when the entry was made. The step without a name stands for all requests.
 	Waiting Steps
 
 	// Only the first entry of a stream has these.
@@ -50,9 +50,10 @@ type Followed struct {
 	// The next three fields are for users without a number of iterations, and count from the start of the stream.
 	Reached      time.Duration // the elapsed time of the plan until which the users have run
 	Stalled      uint64        // user-milliseconds in which the worker stood still, in stalls of a second or more
-	LongestStall time.Duration // of these stalls
+	LongestStall time.Duration // the longest of these stalls
 
-	// Done is load.Plan.Done for a successor. Only the last entry of users who leave iterations to one has it.
+	// Done is load.Plan.Done for a successor. It is set only in the last entry of a stream whose users leave iterations
+	// for a successor to run.
 	Done string
 }
 

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// A worker's first report is lost and its second arrives twice, but the owner counts every arrival exactly once.
+// A worker's first report is lost and its second arrives twice, but the gate that owns the job counts every arrival
+// exactly once.
 func Example() {
 	start := stats.At(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
 	windows := stats.DefaultConfig()

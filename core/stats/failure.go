@@ -7,11 +7,11 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Bounds of a list of failures. With them, an entry stays small enough to be sent, and a result, too.
+// Bounds of a list of failures. They keep entries and results small enough to be sent.
 const (
-	MaxFailuresOfCause = 3        // of each step and cause
+	MaxFailuresOfCause = 3        // per step and cause
 	MaxFailures        = 32       // in all
-	MaxFailureBytes    = 96 << 10 // of all their texts
+	MaxFailureBytes    = 96 << 10 // bytes of all their texts
 	MaxExchangeURL     = 1 << 10  // bytes
 	MaxExchangeHeaders = 2 << 10  // bytes of all headers of a request, or of a response
 	MaxExchangeBody    = 4 << 10  // bytes
@@ -22,7 +22,7 @@ type Exchange struct {
 	Method  string
 	URL     string
 	Request Content
-	Status  uint16 // of the response; 0: there was none
+	Status  uint16 // status code of the response; 0: there was none
 	Answer  Content
 }
 
@@ -52,7 +52,7 @@ func (m *Content) Fields(c *wire.Coder) {
 // cutMark stands for what was cut off a URL or a header.
 const cutMark = "…"
 
-// shorten cuts the texts to their bounds. It changes no list that e shares with others.
+// shorten cuts the texts to their bounds. It changes no list that e shares with other values.
 func (e *Exchange) shorten() {
 	e.Method = shortened(e.Method, MaxCauseName)
 	if len(e.URL) > MaxExchangeURL {
@@ -85,7 +85,7 @@ func (m *Content) size() (n int) {
 
 // Failure is an example of a failed request: one of the first requests with its cause.
 type Failure struct {
-	Step  string // of an iteration; empty if each arrival is one request
+	Step  string // the step of an iteration; empty if each arrival is one request
 	Cause Cause  // its Count is 1
 	At    Time   // when the request ended, by the worker's clock
 	Took  time.Duration
@@ -112,11 +112,11 @@ func (f *Failure) isLike(o *Failure) bool {
 		f.Cause.Name == o.Cause.Name
 }
 
-// Failures are examples of the causes of a workflow: the first of each step and cause.
+// Failures are examples of a workflow's failed requests: the first few for each step and cause.
 type Failures []Failure
 
-// Merge adds the failures of o for which there is room. It returns those that it has added, cut to their bounds. Half
-// of the room is for the first failure of each step and cause.
+// Merge adds the failures of o for which there is room. It returns the added failures, cut to their bounds. Half of the
+// room is reserved for the first failure of each step and cause.
 func (l *Failures) Merge(o Failures) (added Failures) {
 	size := l.memory()
 	for i := range o {

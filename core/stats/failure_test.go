@@ -100,7 +100,7 @@ func TestAPhaseCountsTheRequestsThatHadIt(t *testing.T) {
 	all.Sent(Sample{Status: 200, Service: 9, Phases: Phases{Connect: 2, FirstByte: 6, Transfer: 1}})
 	all.Sent(Sample{Status: 200, Service: 5, Phases: Phases{FirstByte: 5}})
 	all.Sent(Sample{Outcome: Failed, Service: 3, Phases: Phases{Connect: 3}})
-	all.Sent(Sample{Outcome: OK, Service: 3}) // by an engine that does not measure them
+	all.Sent(Sample{Outcome: OK, Service: 3}) // from an engine that does not measure phases
 	var sum Tally
 	require.True(t, sum.Merge(&all))
 	require.True(t, sum.Merge(&all))

@@ -21,7 +21,7 @@ func sketchWith(durations ...time.Duration) (s Sketch) {
 	return s.Clone()
 }
 
-// full returns a value in which no field is zero, and that merges can take.
+// full returns a value in which no field is zero, and that is valid input for Merge.
 func full[T any]() *T {
 	return fieldtest.Full[T](sketchWith(0, time.Second), Failed, &Tally{Counts: Counts{OK: 1}})
 }
@@ -115,7 +115,7 @@ func TestASampleCountsAllThatItHas(t *testing.T) {
 func TestMergingCloningAndResettingATallyOmitNothing(t *testing.T) {
 	var merged Tally
 	require.True(t, merged.Merge(full[Tally]()))
-	merged.Waiting = full[Tally]().Waiting // it is no sum
+	merged.Waiting = full[Tally]().Waiting // Waiting describes a moment, so Merge does not add it
 	require.Equal(t, full[Tally](), &merged)
 
 	clone := merged.Clone()
@@ -251,7 +251,7 @@ func TestResettingMeasuresEmptiesEverySketch(t *testing.T) {
 	require.NotPanics(t, new(Measures).Reset, "without phases")
 }
 
-func TestPhasesAreAddedEachToItsOwnAndMayBeNil(t *testing.T) {
+func TestPhaseTimesAreAddedByPhaseAndMayBeNil(t *testing.T) {
 	phases := func() *PhaseTimes {
 		return &PhaseTimes{sketchWith(1), sketchWith(2), sketchWith(3), sketchWith(4), sketchWith(5)}
 	}

@@ -10,10 +10,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// model is a job with several workers, a network that loses, repeats and reorders messages, an owner and a client.
-// It also records what was really executed, independently of these.
+// model is a job with several workers, a network that loses, repeats and reorders messages, the owning gate's Collector
+// ("owner") and a client. It also records what was really executed, independently of these.
 type model struct {
-	now     time.Duration // steady, shared by all
+	now     time.Duration // monotonic time, shared by all participants
 	config  Config
 	workers []*modelWorker
 	owner   *Collector
@@ -31,7 +31,7 @@ type modelWorker struct {
 	source   Source
 	box      *Outbox
 	truth    Tally             // what it executed
-	position uint64            // of its schedule
+	position uint64            // position in its schedule
 	handed   map[uint64][]byte // what was sent under each number
 	atClose  uint64            // arrivals that it had executed or skipped when its stream was first closed
 	closed   bool
@@ -188,7 +188,8 @@ func (m *model) arrive(t *rapid.T) {
 	m.applyAll(t, r)
 }
 
-// applyAll plays the owner: it applies a report, and answers with a durable mark or with "want n".
+// applyAll plays the owner: it applies a report, and responds with an acknowledgement (Durable) or a request to resend
+// (Want).
 func (m *model) applyAll(t require.TestingT, r report) {
 	w := r.worker
 	for _, b := range r.bytes {

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Between two calls only the argument tells the collector that time has passed.
+// The collector has no clock: only the argument of a call tells it that time has passed.
 func TestEveryCallWithATimeClosesTheWindowsThatAreDue(t *testing.T) {
 	later := testStart.Add(time.Minute)
 	for name, call := range map[string]func(c *Collector){
@@ -38,7 +38,7 @@ func TestEveryCallWithATimeClosesTheWindowsThatAreDue(t *testing.T) {
 	}
 }
 
-func TestAWindowClosesOnceTheDatacenterThatWithholdsItsHintIsSilentOrGone(t *testing.T) {
+func TestAWindowClosesOnceTheDatacenterItWaitsForIsSilentOrGone(t *testing.T) {
 	silent := testStart.Add(200 * time.Millisecond)
 	for name, closes := range map[string]func(c *Collector) bool{
 		"Pending":    func(c *Collector) bool { return c.Pending(silent) == 1 },
@@ -171,7 +171,7 @@ func TestDurationsOfZeroTakeNoBinAndARequestOutsideAStepIsNoIteration(t *testing
 	require.EqualValues(t, 2, tally.Counts.Started)
 }
 
-func TestAnIterationThatWasNotSentIsARequestThatWasNotWithItsCause(t *testing.T) {
+func TestAnUnsentIterationCountsAsAnUnsentRequestWithItsCause(t *testing.T) {
 	tally := iteration()
 	tally.Sent(Sample{Outcome: NotSent, Cause: "no files"})
 	require.Equal(t, Causes{{Status: 200, Count: 2}, {Outcome: NotSent, Name: "no files", Count: 1}},

@@ -16,7 +16,7 @@ type OutboxConfig struct {
 	// Unsent bounds the entries that wait to be sent, 2 to 1,024; beyond it the two oldest are merged.
 	Unsent int
 	// Memory bounds the memory of all these entries, in bytes, approximately: half of it is for sent entries, and half
-	// for unsent ones. One of each may always be kept. 0 means no bound.
+	// for unsent entries. One sent and one unsent entry may always be kept. 0 means no bound.
 	Memory int
 	// ResendAfter is the time without a new durable entry after which all entries are sent again: 10 ms to 1
 	// minute.
@@ -53,13 +53,14 @@ func (c OutboxConfig) Validate() error {
 	return nil
 }
 
-// Outbox is the worker's side of one stream. Its owner does four things:
+// Outbox is the worker's side of one stream. To cut is to turn the counts so far into an entry. The caller does four
+// things:
 //
 //  1. counts: Record, Skip or Absorb, and Advance as the schedule proceeds;
 //  2. cuts: Cut when a window has ended (Flush also in the middle of one), and once, when the load has ended,
 //     Finish, or Leave when another stream continues with the rest of the schedule;
 //  3. sends what Batch returns, and reports with Settle whether that arrived, before it calls Batch again;
-//  4. passes on the owner's responses: Durable, Want, Reconnected, Close.
+//  4. passes on the gate's responses: Durable, Want, Reconnected, Close.
 //
 // All times are monotonic times of the given clock. At most Sent + Unsent entries are buffered, plus the one that is
 // being counted. No count is ever dropped: beyond the bound, entries are merged, which reduces the resolution in
@@ -74,7 +75,7 @@ type Outbox struct {
 	cutWindow   int64 // the window of the last cut entry, if anyCut
 	anyCut      bool
 	total       Counts // everything counted so far
-	position    uint64 // of the schedule
+	position    uint64 // position in the schedule
 	cutPosition uint64 // position in the last cut entry
 	followed    Followed
 	finished    bool
@@ -86,7 +87,7 @@ type Outbox struct {
 	cursor   uint64 // the next number to send
 	batch    batch
 	progress time.Duration // when an entry last became durable, or sending last restarted
-	wanted   uint64        // the last hint that was used
+	wanted   uint64        // the number in the last call of Want that had an effect
 	counters OutboxCounters
 }
 
@@ -103,7 +104,7 @@ type OutboxCounters struct {
 	EntriesMerged uint64 // cut entries that were merged into another
 	EntriesResent uint64
 	Returned      uint64 // entries that were certainly not delivered and lost their numbers again
-	WantsIgnored  uint64 // hints at or below the durable mark, above the sent numbers, or repeated
+	WantsIgnored  uint64 // calls of Want for a durable, unsent or repeated number
 	AfterFinish   uint64 // arrivals counted after Finish or Leave: they are in no entry
 }
 

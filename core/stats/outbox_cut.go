@@ -43,7 +43,7 @@ func (o *Outbox) Absorb(now time.Duration, t *Tally) error {
 	return nil
 }
 
-// Advance sets the number of arrivals that are due so far. A smaller one has no effect.
+// Advance sets the number of arrivals that are due so far. A smaller number than before has no effect.
 func (o *Outbox) Advance(position uint64) { o.position = max(o.position, position) }
 
 // Follow sets how the stream has followed its plan, for the next entries.
@@ -126,7 +126,7 @@ func (o *Outbox) push(e *Entry) {
 	o.limitUnsent()
 }
 
-// limitUnsent merges the oldest unsent entries until the others are within their bounds.
+// limitUnsent merges the oldest unsent entries until the unsent entries are within their bounds.
 func (o *Outbox) limitUnsent() {
 	for len(o.unsent) > o.config.Unsent || len(o.unsent) > 1 && o.exceeds(o.unsent) {
 		o.mergeOldest()

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Batch returns what to send next, at most limit entries in the order of their numbers: first those to be sent again,
-// then new ones, which get their numbers here. It returns none before Settle was called for the last batch, after
+// Batch returns what to send next, at most limit entries in the order of their numbers: first the entries to resend,
+// then new entries, which get their numbers here. It returns none before Settle was called for the last batch, after
 // Close, and when there is nothing to send. The caller must not change the entries.
 func (o *Outbox) Batch(now time.Duration, limit int) []*Entry {
 	if o.batch.inFlight || o.closed || limit <= 0 {
@@ -58,8 +58,8 @@ func (o *Outbox) Settle(certainlyNotDelivered bool) {
 	o.limitUnsent()
 }
 
-// Durable frees the entries through number n, which are in the owner's checkpoint. An older mark is ignored. The
-// error is ErrInvalid if no entry has this number.
+// Durable frees the entries through number n, which the gate has stored. A number that is already durable is ignored.
+// The error is ErrInvalid if no entry has this number.
 func (o *Outbox) Durable(now time.Duration, n uint64) error {
 	if n <= o.durable || o.closed {
 		return nil
@@ -74,8 +74,8 @@ func (o *Outbox) Durable(now time.Duration, n uint64) error {
 	return nil
 }
 
-// Want is the owner's hint that it waits for number n. It frees nothing. A repeated hint is ignored until something
-// changes, because many entries behind a gap cause many hints.
+// Want passes on the gate's hint that it waits for number n. It frees nothing. A repeated hint is ignored until
+// something changes, because many entries behind a gap cause many hints.
 func (o *Outbox) Want(n uint64) {
 	if n <= o.durable || n > o.last()+1 || n == o.wanted || o.closed {
 		o.counters.WantsIgnored++
@@ -102,8 +102,8 @@ func (o *Outbox) Sendable(now time.Duration) bool {
 	return o.cursor <= o.last() || ok && now >= due || o.hasRoom()
 }
 
-// Close reports that the owner takes no more entries of this stream: buffered ones are freed, and Batch returns
-// none. Counting continues, since the load may need a moment to stop.
+// Close reports that the gate takes no more entries of this stream: buffered entries are freed, and Batch returns none.
+// Counting continues, since the load may need a moment to stop.
 func (o *Outbox) Close() {
 	o.closed = true
 	o.sent, o.unsent, o.batch = nil, nil, batch{}
@@ -124,7 +124,7 @@ func (o *Outbox) Fill() (entries, bound int) {
 	return len(o.sent) + len(o.unsent), o.config.Sent + o.config.Unsent
 }
 
-// LastDurable returns the durable mark: the highest number known to be in the owner's checkpoint.
+// LastDurable returns the durable mark: the highest number that the gate is known to have stored.
 func (o *Outbox) LastDurable() uint64 { return o.durable }
 
 // Counters returns the counters.

@@ -60,7 +60,7 @@ func TestASampleBelongsToTheWindowInWhichItCompleted(t *testing.T) {
 	require.EqualValues(t, 2, box.Counters().EntriesCut)
 }
 
-func TestAnIdleWindowMakesOneEntryAndAFlushOnlyOneWithNews(t *testing.T) {
+func TestAnIdleWindowMakesOneEntryAndAFlushNeedsAChange(t *testing.T) {
 	box := newTestOutbox(t, 64, 64)
 	box.Flush(10 * time.Millisecond)
 	box.Flush(20 * time.Millisecond) // nothing new to report
@@ -201,7 +201,7 @@ func TestOutboxIsDoneWhenItsFinalEntryIsDurable(t *testing.T) {
 	require.True(t, box.Done())
 }
 
-func TestAnOutboxThatLeavesARestHasNoFinalEntry(t *testing.T) {
+func TestAnOutboxThatLeavesARemainderHasNoFinalEntry(t *testing.T) {
 	box := newTestOutbox(t, 8, 8)
 	run(box, 1)
 	box.Record(windowSize+1, Sample{})
@@ -263,7 +263,7 @@ func TestBuffersAreBoundedInBytes(t *testing.T) {
 		box.Cut(now)
 		box.Batch(now, 1)
 		box.Settle(false)
-		largest := 3*8*2*MaxBins + entryBase // the one that exceeds the bound is kept
+		largest := 3*8*2*MaxBins + entryBase // the entry that exceeds the bound is kept
 		require.LessOrEqual(t, memoryOf(box.sent), limit/2+largest)
 		require.LessOrEqual(t, memoryOf(box.unsent), limit/2+largest)
 	}

@@ -10,15 +10,15 @@ import (
 // Phases are the parts of a request's service time, in their order. A phase that a request did not have is 0. All zero:
 // they were not measured.
 type Phases struct {
-	Lookup    time.Duration // of the target's name
+	Lookup    time.Duration // DNS lookup of the target's name
 	Connect   time.Duration // until there was a connection, which another request may have made
-	TLS       time.Duration // its handshake
+	TLS       time.Duration // the TLS handshake
 	FirstByte time.Duration // from the connection to the first byte of the response: sending, and the target's work
 	Transfer  time.Duration // to the last byte of the response
 }
 
-// PhaseTimes are the distributions of the phases. Each includes only the requests that had the phase: one over a
-// connection that existed before has none of the first three.
+// PhaseTimes are the distributions of the phases. Each includes only the requests that had the phase: a request over an
+// existing connection has no Lookup, Connect or TLS.
 type PhaseTimes struct {
 	Lookup, Connect, TLS, FirstByte, Transfer Sketch
 }
@@ -40,7 +40,7 @@ func (p *PhaseTimes) Fields(c *wire.Coder) {
 	wire.Nested(c, 5, &p.Transfer)
 }
 
-// add counts a sample. Each response has a transfer, however short.
+// add counts a sample. Every response counts in Transfer, even with a duration of 0.
 func (p *PhaseTimes) add(s *Sample) {
 	for _, phase := range [...]struct {
 		to   *Sketch
@@ -57,7 +57,7 @@ func (p *PhaseTimes) add(s *Sample) {
 }
 
 // Plus returns the phases of two sets of requests, of which one or both may be nil. It may change and return p, and
-// keeps nothing of o. Counts that exceed 64 bits, which only a faulty peer can report, are not added.
+// keeps no reference to o. Counts that exceed 64 bits, which only a faulty peer can report, are not added.
 func (p *PhaseTimes) Plus(o *PhaseTimes) *PhaseTimes {
 	if o == nil {
 		return p

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Plan is the planned load of a shard. Uncounted: the number of arrivals is not known, as in a closed model.
+// Plan is the planned load of a shard. Uncounted means that the number of arrivals is not known, as in a closed model.
 type Plan struct {
 	Datacenter string
 	Workflow   string
@@ -18,7 +18,7 @@ type Plan struct {
 	Arrivals   uint64
 	Uncounted  bool
 	NotRun     bool // it was never started, and never will be
-	Outdated   bool // its last attempt has finished without learning of a change of the plan: no other runs the rest
+	Outdated   bool // its last attempt finished without learning of a plan change, so nobody runs the remainder
 
 	// The load of an uncounted plan, as in Line.
 	UserTime, UserTimeLost, UserTimeStalled uint64
@@ -45,7 +45,7 @@ type Line struct {
 
 	Planned    uint64 // in a closed model, the known part
 	Applied    Counts
-	Refused    Counts // known from responses to "closed"
+	Refused    Counts // executed but not applied, as workers reported after their streams were closed
 	WorkerLost uint64 // certainly not sent: no worker ran the shard
 	NotRun     uint64 // certainly not sent: the shard was never started, and will not be
 	Unknown    uint64 // the maximum of arrivals that were executed but neither applied nor refused
@@ -55,11 +55,11 @@ type Line struct {
 	Open       uint32 // attempts that are neither closed nor final
 	Broken     uint32 // attempts with an invalid entry
 
-	// Users without a number of iterations are planned in user-milliseconds.
+	// UserTime is the planned load, in user-milliseconds, of users without a number of iterations.
 	UserTime        uint64
-	UserTimeLost    uint64        // no worker has run the users, or has reported what they did
-	UserTimeStalled uint64        // their worker stood still, for a second or more at a time
-	LongestStall    time.Duration // of these stalls
+	UserTimeLost    uint64        // the part of UserTime that no worker has run or reported
+	UserTimeStalled uint64        // the part in which the worker stalled, for a second or more at a time
+	LongestStall    time.Duration // the longest of these stalls
 }
 
 // NotSentByReason iterates over all reasons for which arrivals were certainly not sent, including those without
@@ -86,9 +86,9 @@ type Coverage struct {
 	Samples   uint64 // applied
 	Lacking   uint64 // refused or unknown: the maximum of samples that are missing
 	Uncounted bool   // an unknown number more may be missing
-	Windows   uint64 // windows of streams that have an entry
-	Expected  uint64 // windows of streams that should have one
-	Merged    uint64 // cut entries that were merged: their counts are in a later window
+	Windows   uint64 // number of (stream, window) pairs that have an entry
+	Expected  uint64 // number of pairs that should have an entry
+	Merged    uint64 // entries that the worker merged: their counts are in a later window
 }
 
 // Reconcile compares the accounting with the plan. A shard that exists in only one of them counts as 0 in the
@@ -214,7 +214,7 @@ func (l *Line) add(m *Line) {
 	l.LongestStall = max(l.LongestStall, m.LongestStall)
 }
 
-// capped returns a + b, at most 2^64-1: a bound computed from a peer's numbers must not wrap to a small one.
+// capped returns a + b, at most 2^64-1: a bound computed from a peer's numbers must not wrap around.
 func capped(a, b uint64) uint64 {
 	sum, carry := bits.Add64(a, b, 0)
 	if carry != 0 {

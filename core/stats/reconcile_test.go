@@ -47,7 +47,7 @@ func TestAttemptsOfAShardAreOpenedOneAfterAnother(t *testing.T) {
 	require.ErrorIs(t, c.Open(Stream{}, testSource, at(1)), ErrInvalid)
 }
 
-func TestAnAnswerToClosedShowsWhatWasRefused(t *testing.T) {
+func TestTheResponseToACloseShowsWhatWasRefused(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
 	c.Apply(s.report(0, 5), testSource, at(0))
@@ -238,7 +238,7 @@ func TestCoverageSaysWhichWindowsHaveNoEntry(t *testing.T) {
 	require.InDelta(t, 1, Coverage{}.Fraction(), 0)
 }
 
-func TestEverythingOnTheWireComesBack(t *testing.T) {
+func TestEveryMessageSurvivesItsEncoding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
 		for range 3 {
@@ -333,7 +333,7 @@ func TestWhatWasNeverStartedIsNotMissing(t *testing.T) {
 	require.EqualValues(t, 20, r.Sum.Missing, "it was started")
 }
 
-func TestEveryReasonForWhatWasNotSentStandsOnce(t *testing.T) {
+func TestNotSentByReasonYieldsEachReasonOnce(t *testing.T) {
 	l := Line{
 		Applied: Counts{OK: 1, NotSent: [Reasons]uint64{NotStarted: 2, CutOff: 3, Cancelled: 4}, NoResources: 5},
 		Refused: Counts{NotSent: [Reasons]uint64{NotStarted: 100}}, WorkerLost: 6, NotRun: 7,

@@ -10,8 +10,8 @@ import (
 // arrival may be an iteration with several requests and pauses.
 type Requests struct {
 	Counts   Counts   // each request once, when it has ended
-	Measures Measures // of each that was sent and not interrupted
-	Causes   Causes   // of the requests in Counts
+	Measures Measures // times of the requests that were sent and not interrupted
+	Causes   Causes   // causes of the requests in Counts
 	// Active has the durations of the iterations without their pauses. It is empty if the arrivals are requests.
 	Active Sketch
 }
@@ -57,8 +57,8 @@ func (r *Requests) memory() int {
 	return entryBase + r.Measures.memory() + r.Causes.memory() + r.Active.memory()
 }
 
-// InRequests returns what was measured in requests: the arrivals, or the requests of iterations. Every figure that is
-// shown as one of requests comes from here. An iteration that was not started is one request that was not sent. The
+// InRequests returns the measurements per request: the arrivals, or the requests of iterations. Every figure that
+// results show for requests comes from here. An iteration that was not started is one request that was not sent. The
 // result shares memory with t and must not be changed.
 func (t *Tally) InRequests() Requests {
 	of := requestsOf(t.Requests, t.Steps)

@@ -14,7 +14,7 @@ type Shared struct{ current atomic.Pointer[Snapshot] }
 type Snapshot struct {
 	slots  []*Slot // ascending by stream; the slots are shared between snapshots
 	total  Counts
-	causes Causes // of total, never changed
+	causes Causes // causes of the arrivals in total; never changed
 	merges uint64
 	// requests counts the requests in total, without times, if some arrivals are iterations; never changed.
 	requests *Requests
@@ -88,8 +88,8 @@ func (s *Snapshot) search(stream Stream) (i int, found bool) {
 	})
 }
 
-// Total returns the sum of all slots' counts. A sum over 64 bits would wrap, but a gate that applied the entries
-// never produces one.
+// Total returns the sum of all slots' counts. A sum over 64 bits would wrap, but the Collector refuses entries that
+// would cause that.
 func (s *Snapshot) Total() Counts { return s.total }
 
 // Causes returns how the arrivals of Total ended, the most frequent cause first.

@@ -82,8 +82,8 @@ func TestSharedDoesNotDependOnOrderGroupingOrRepetition(t *testing.T) {
 	})
 }
 
-// A merge sets both streams to n at once; a reader must never see only one of them changed, or an older state than
-// before.
+// A merge sets both streams to n at once; a reader must never see only one of them changed, or go back to an earlier
+// state.
 func TestSharedIsLinearizableForConcurrentReadersAndWriters(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	type read [2]uint64

@@ -10,8 +10,7 @@ import (
 const (
 	// RelativeError bounds the relative error of a Sketch's quantiles: 1 %.
 	RelativeError = 0.01
-	// MaxBins bounds the bins of a Sketch. They cover 1 ns to 12 years; longer durations are counted in the last
-	// one.
+	// MaxBins bounds the bins of a Sketch. They cover 1 ns to 12 years; longer durations are counted in the last bin.
 	MaxBins = 2048
 )
 
@@ -29,7 +28,7 @@ type Sketch struct {
 	first    int
 	zeros    uint64 // durations of 0 or less
 	count    uint64
-	sumHigh  uint64 // the sum has 128 bits: at a million 10 s durations a second, 64 overflow in 30 min
+	sumHigh  uint64 // the sum has 128 bits: at a million 10 s durations a second, 64 bits overflow in 30 min
 	sumLow   uint64
 	min, max time.Duration
 }

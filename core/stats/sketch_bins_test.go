@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Released nodes have their bins from the library.
+// Nodes of earlier releases compute their bins with Datadog's sketches-go, so the mappings must agree.
 func TestBinsEqualTheMappingOfTheLibrary(t *testing.T) {
 	if fusesProducts(1 + 0x1p-30) {
 		t.Skip("the library rounds differently where the compiler fuses multiplication and addition")

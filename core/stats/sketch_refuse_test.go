@@ -23,7 +23,7 @@ func (r *raw) Fields(c *wire.Coder) {
 	c.Bytes(6, &r.packed)
 }
 
-func TestASketchThatNobodyWroteIsRefused(t *testing.T) {
+func TestAnInconsistentSketchIsRefused(t *testing.T) {
 	var s Sketch
 	s.Add(1)
 	s.Add(2)

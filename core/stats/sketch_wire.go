@@ -18,7 +18,7 @@ func (s *Sketch) UnmarshalBinary(b []byte) error { return wire.Unmarshal(b, s) }
 // number, the number of bins, and their counts, where a 0 is followed by the number of further zeros. The first and
 // the last count are not 0. The total count is their sum and the zeros.
 func (s *Sketch) Fields(c *wire.Coder) {
-	if !c.Decoding() && s.count == 0 { // as most sketches of an entry are
+	if !c.Decoding() && s.count == 0 { // most sketches of an entry are empty
 		return
 	}
 	c.Uint64(1, &s.zeros)

@@ -14,9 +14,9 @@ type Slot struct {
 	Counts Counts
 }
 
-// Join returns the newer of two slots of one stream: the one with the greater N. Two different slots with the same
-// N violate the protocol; then the one with the greater counts, compared field by field in order, is returned, so
-// that every gate chooses the same. Join is commutative, associative and idempotent.
+// Join returns the newer of two slots of one stream, which has the greater N. Two different slots with the same N
+// violate the protocol; then Join returns the slot with the greater counts, compared field by field in order, so that
+// every gate chooses the same slot. Join is commutative, associative and idempotent.
 func (s Slot) Join(t Slot) Slot {
 	if s.N < t.N || s.N == t.N && s.Counts.compare(t.Counts) < 0 {
 		return t

@@ -8,21 +8,21 @@ import (
 
 // Bounds of the steps of one workflow. With them, an entry stays small enough to be sent.
 const (
-	MaxSteps       = 32 // distinct names; further ones are counted under OtherSteps
+	MaxSteps       = 32 // distinct names; further names are counted under OtherSteps
 	MaxStepName    = 64 // bytes
 	MaxStepCauses  = 16 // distinct causes of one step
 	MaxStepExample = 100
 )
 
-// OtherSteps is the name of the steps of a workflow that has more than MaxSteps.
+// OtherSteps is the name under which a workflow's steps beyond MaxSteps are counted.
 const OtherSteps = "other steps"
 
 // Step is what was measured of one step: a named part of an iteration, usually one request. An iteration is one
 // arrival of the plan and is counted in Counts, however many of its steps ran.
 type Step struct {
 	Name    string
-	Counts  Counts // of the times that it ran
-	Service Sketch // from its start to its end, of those that were sent and not interrupted
+	Counts  Counts // how often the step ran, by outcome
+	Service Sketch // duration of each run of the step that was sent and not interrupted
 	Causes  Causes
 }
 

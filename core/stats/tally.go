@@ -38,7 +38,7 @@ type Sample struct {
 	Stalled time.Duration // the part of Latency in which the worker stood still
 
 	Reason   Reason // if NotSent: Cancelled, or anything else for NoResources
-	Status   int    // of the response; 0 if there is none
+	Status   int    // status code of the response; 0 if there is none
 	Cause    string // what happened, if Status does not show it: Cause.Name, at most MaxCauseName bytes
 	Err      error  // its text becomes the cause's example, so it must not contain secrets; may be nil
 	Followed uint32 // redirects that were followed
@@ -48,7 +48,7 @@ type Sample struct {
 	Connected                uint32 // connections that were made
 	Reused                   uint32 // requests over existing connections
 	Started                  uint32 // requests that were not counted when they were sent: see Counts.Started
-	Phases                   Phases // of Service
+	Phases                   Phases // the parts of Service
 }
 
 // isMeasured reports whether the sample's times say something about the target.
@@ -60,7 +60,7 @@ type Measures struct {
 	Latency Sketch
 	Service Sketch
 	SendLag Sketch
-	Phases  *PhaseTimes // of Service; nil if they were not measured
+	Phases  *PhaseTimes // the parts of Service; nil if they were not measured
 
 	// The sketches below have only some samples.
 
@@ -149,8 +149,8 @@ func (m *Measures) Fields(c *wire.Coder) {
 type Tally struct {
 	Counts   Counts
 	Measures Measures
-	Causes   Causes // of the arrivals that Counts has as OK, Failed, Unknown, Interrupted and NoResources
-	Steps    Steps  // of these arrivals, if they consist of steps
+	Causes   Causes // causes of the arrivals counted as OK, Failed, Unknown, Interrupted and NoResources
+	Steps    Steps  // steps of these arrivals, if they consist of steps
 	// Requests is what these arrivals have sent if they are iterations, which may send several requests; nil if each
 	// arrival is one request. A request may have ended before its iteration. See InRequests.
 	Requests *Requests

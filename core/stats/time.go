@@ -21,8 +21,8 @@ func (t Time) Sub(u Time) time.Duration { return time.Duration(t - u) }
 // never jumps. It is a value, safe to copy and share.
 type Clock struct{ origin Time }
 
-// NewClock returns the clock that shows wall when the monotonic clock shows steady, which counts from any fixed
-// origin (a node's boot).
+// NewClock returns the clock that shows wall when the monotonic clock shows steady. The monotonic clock may count from
+// any fixed origin, such as a node's boot.
 func NewClock(wall Time, steady time.Duration) Clock { return Clock{wall.Add(-steady)} }
 
 // At returns the time when the monotonic clock shows steady.

@@ -8,8 +8,8 @@ import (
 // one; they are never added. It shares no memory with the Collector.
 type Window struct {
 	K        int64
-	Revision uint32 // from 1; increases by one with each take
-	Parts    []Part // ascending by datacenter, then workflow; those with at least one entry
+	Revision uint32 // from 1; increases by one each time the Collector returns the window
+	Parts    []Part // ascending by datacenter, then workflow; only parts with at least one entry
 }
 
 // Part is what one datacenter's streams of one workflow did in a window.
@@ -18,7 +18,7 @@ type Part struct {
 	Workflow   string
 	Streams    uint32 // how many streams have an entry in it
 	Entries    uint32 // how many entries were added up
-	Merged     uint32 // how many other cut entries were merged into these
+	Merged     uint32 // how many other entries the workers merged into these entries
 	Tally      Tally  // without causes
 }
 

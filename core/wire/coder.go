@@ -84,8 +84,8 @@ func (c *Coder) seekPast(n int, kind protowire.Type) bool {
 	return true
 }
 
-// skipTo skips the fields below n. They are unknown, because known fields were read when they were visited. A list
-// of a newer peer repeats its number.
+// skipTo skips the fields below n. They are unknown, because known fields were read when they were visited. An unknown
+// field may be a list, so its number may repeat.
 func (c *Coder) skipTo(n int) {
 	for c.next != 0 && c.next < n {
 		size := protowire.ConsumeFieldValue(protowire.Number(c.next), c.kind, c.buf)

@@ -26,7 +26,7 @@ func number(n protowire.Number, value uint64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(nil, n, protowire.VarintType), value)
 }
 
-func TestUnknownFieldsAreSkippedWhereverTheyStand(t *testing.T) {
+func TestUnknownFieldsAreSkippedAtAnyPosition(t *testing.T) {
 	at := [][]byte{
 		nil, number(1, 7), number(3, 0), field(3, "x"), field(3, "y"), number(4, 1), field(10, ""),
 		protowire.AppendFixed32(protowire.AppendTag(nil, 10, protowire.Fixed32Type), 5),
@@ -113,7 +113,7 @@ func TestErrorNamesThePathToTheField(t *testing.T) {
 func TestNothingIsDecodedAfterAnError(t *testing.T) {
 	var m outer
 	b := append(field(16, "\x08\x00"), field(17, string(make([]byte, 136)))...)
-	b = append(b, number(1000, 9)...) // 8a 01, the tag of 17, would lead here if read as a length
+	b = append(b, number(1000, 9)...) // the tag of field 17 (8a 01), misread as a length, would skip to here
 	require.Error(t, wire.Unmarshal(b, &m))
 	require.Zero(t, m)
 }
@@ -161,7 +161,7 @@ func (m *disorderly) Fields(c *wire.Coder) {
 	c.Uint64(1, &m.B)
 }
 
-func TestFieldsOutOfOrderAreAMistakeOfTheProgram(t *testing.T) {
+func TestFieldsOutOfOrderPanic(t *testing.T) {
 	require.Panics(t, func() { wire.Marshal(&disorderly{}) })
 	require.Panics(t, func() { _ = wire.Unmarshal(nil, &disorderly{}) })
 }

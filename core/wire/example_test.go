@@ -18,7 +18,7 @@ func (m *Mark) Fields(c *wire.Coder) {
 	c.Bool(3, &m.Final)
 }
 
-// An older peer knows the first two fields only.
+// OldMark is Mark as a peer of an earlier release knows it: with the first two fields only.
 type OldMark struct {
 	Stream string
 	Next   uint64

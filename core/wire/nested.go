@@ -76,7 +76,7 @@ func (c *Coder) begin(n int) (start int) {
 	return len(c.buf)
 }
 
-// end writes the length of what was written since start, and moves that if the length needs more bytes.
+// end writes the length of what was written since start, and moves those bytes if the length needs more than one byte.
 func (c *Coder) end(start int) {
 	length := len(c.buf) - start
 	if length < 0x80 {
@@ -116,7 +116,7 @@ func (c *Coder) decode(n int, m Message, body []byte) {
 	if c.err != nil {
 		rest, next = nil, 0
 	}
-	if c.err != nil && !failed && c.depth <= MaxDepth { // a longer path would take quadratic memory
+	if c.err != nil && !failed && c.depth <= MaxDepth { // a longer field path in the error would take quadratic memory
 		c.err = fmt.Errorf("field %d: %T: %w", n, m, c.err)
 	}
 	c.buf, c.next, c.kind, c.visited = rest, next, kind, visited

@@ -63,7 +63,7 @@ func TestScratchDecodesANameThatItHasSeenWithoutAllocating(t *testing.T) {
 
 func TestScratchKeepsDecodedStringsApart(t *testing.T) {
 	var s wire.Scratch
-	decoded := make([]note, 1000) // more than it remembers
+	decoded := make([]note, 1000) // more strings than a Scratch remembers
 	for i := range decoded {
 		b := wire.Marshal(&note{Text: strconv.Itoa(i % 300)})
 		require.NoError(t, s.Unmarshal(b, &decoded[i]))

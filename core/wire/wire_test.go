@@ -133,7 +133,7 @@ func TestDecodingGivesBackWhatWasEncoded(t *testing.T) {
 	})
 }
 
-// schema maps the numbers of a message's fields to their schemas; only messages have a non-nil one.
+// schema maps the numbers of a message's fields to their schemas, which are nil except for nested messages.
 type schema map[protowire.Number]schema
 
 func outerSchema() schema {

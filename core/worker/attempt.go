@@ -25,15 +25,15 @@ var (
 	errLeft     = errors.New("it was asked to stop")
 )
 
-// attempt is one attempt of a shard that this worker runs. The streams task owns it; the engine's task uses only
-// the tally, the provided values, the changes, the assignment's gate and the context.
+// attempt is one attempt of a shard that this worker runs. The streams task owns it; the engine's task uses only the
+// tally, the provided values, the changes, mayRelease and the context.
 type attempt struct {
 	worker      *Worker
 	run         protocol.Run
 	outbox      *stats.Outbox
 	windows     stats.Config
 	planClock   planClock
-	clock       stats.Clock   // of its job; it takes instants of planClock
+	clock       stats.Clock   // the job's clock; it takes instants of planClock
 	clockAhead  time.Duration // how far the wall clock was ahead of the job's clock
 	tally       load.Tally
 	recorded    stats.Tally // recorded since the last call of absorb; empty in between
@@ -118,7 +118,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	})
 	w.env.Go("attempt/"+run.Stream.String(), func() {
 		err := engine.Run(ctx, &a.planClock, assignment, run.Target.WithoutSecrets(&a.tally))
-		w.commands.MustDo(func() { a.finish(err) }) // must not be lost: nothing else would cut the last entry
+		w.commands.MustDo(func() { a.finish(err) }) // must not be lost: nothing else would make the last entry
 	})
 	return nil
 }
@@ -157,8 +157,8 @@ func (a *attempt) stop(why string, cause error) {
 	}
 }
 
-// finish cuts the last entry once the engine has returned: a final one that accounts for the whole plan, or one that
-// leaves the remainder to a successor. Only the streams task calls it.
+// finish makes the last entry once the engine has returned. The entry is either final and accounts for the whole plan,
+// or leaves the remainder to a successor. Only the streams task calls it.
 func (a *attempt) finish(err error) {
 	endedAt := a.worker.env.Now()
 	now := time.Duration(a.planClock.at(endedAt))
@@ -179,13 +179,13 @@ func (a *attempt) finish(err error) {
 	if plan.Uncounted() || isRepaced {
 		hasRest = plan.HasRest(a.run.Elapsed + core.Instant(now).Sub(a.began))
 	}
-	isCutOff := err == nil || a.remainder // Without an error, only a change that came late leaves arrivals.
+	isCutOff := err == nil || a.remainder // Without an error, only a late plan change leaves arrivals unsent.
 	a.remainder = a.remainder && hasRest
 	if a.remainder {
 		a.leaveRemainder(core.Instant(now))
 	} else {
 		why := stats.Cancelled
-		if isRepaced && isCutOff { // The time of the plan is over, and nobody has cancelled what is left.
+		if isRepaced && isCutOff { // The plan's time is over, and the unsent arrivals were not cancelled.
 			why, left = stats.CutOff, left+a.changes.displaced(plan)
 		}
 		_ = a.outbox.Skip(now, why, left) // cannot fail: left is part of the plan
@@ -233,7 +233,7 @@ func (a *attempt) absorb(now core.Instant) {
 	a.outbox.Follow(a.followed(now))
 	position, _ := a.tally.Drain(&a.recorded)
 	a.hasSteps = a.hasSteps || a.recorded.HasIterations()
-	// Not for Go workloads: they record a request only when the next starts, so a pause would look like a hang.
+	// Skip Go workloads: they record a request only when the next starts, so a pause would look like a hang.
 	if a.run.Measure != nil && !strings.HasPrefix(a.run.Engine, load.FunctionPrefix) {
 		iterates := a.run.Target.Iteration != nil && len(a.run.Target.Iteration.Steps) > 0
 		a.recorded.Waiting = a.inFlight.update(now, a.tally.WarmUpEnd, &a.recorded, position, iterates)

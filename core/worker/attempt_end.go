@@ -44,7 +44,7 @@ func (w *Worker) reportRemainders() {
 		switch {
 		case a.state != stateDraining:
 		case a.stream.isClosed():
-			a.moveTo(stateReported) // the reply to the close reports everything
+			a.moveTo(stateReported) // the reply to the close already has the attempt's counts
 		case a.outbox.Done():
 			a.reportEnd()
 		}

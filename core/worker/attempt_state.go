@@ -21,7 +21,7 @@ const (
 // get its response after it has become unnecessary.
 func (a *attempt) moveTo(next attemptState) { a.state = max(a.state, next) }
 
-// hasEnded reports whether the engine has ended and the last entry is cut.
+// hasEnded reports whether the engine has ended and the last entry has been made.
 func (a *attempt) hasEnded() bool { return a.state >= stateDraining }
 
 // streamState is what the gate does with an attempt's stream, as far as the worker knows.

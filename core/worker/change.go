@@ -18,7 +18,7 @@ type changes struct {
 
 // learned is a moment at which an engine learned of changes.
 type learned struct {
-	elapsed time.Duration // of the plan
+	elapsed time.Duration // elapsed time of the plan
 	next    uint64        // the engine's position in the plan
 }
 
@@ -43,8 +43,9 @@ func (a *attempt) followChanges(next uint64) []load.Change {
 // maxCatchUp is for how long an engine may wait for a changed plan to catch up, without counting that as missed load.
 const maxCatchUp = time.Second
 
-// displaced returns how many arrivals of a plan were not sent at their time, because the engine had used their numbers
-// for load that a change had removed. For example, an engine that misses 10 s of a pause also resumes 10 s late.
+// displaced returns how many arrivals of a plan were not sent at their time because the engine learned of a change
+// late, and had already used their sequence numbers for load that the change removed. For example, an engine that
+// misses 10 s of a pause also resumes 10 s late.
 func (c *changes) displaced(plan load.Plan) (n uint64) {
 	counted := uint64(0)
 	for _, at := range c.learned {

@@ -13,22 +13,22 @@ type Config struct {
 	Name    string       // the node's name, which its manager and the results use
 	Listen  string       // "host:port" that the manager may dial; port 0 for any
 	Manager core.Address // the manager's "host:port"
-	// Standbys are the other managers of the datacenter. The worker registers with the one that leads, and continues
-	// its load when another one does.
+	// Standbys are the other managers of the datacenter. The worker registers with the manager that leads, and
+	// continues its load after a failover.
 	Standbys []core.Address
 	Cores    uint32   // cores offered: 1 to 65,536
 	Engines  []Engine // the engines that it can run, each name once
 
 	Heartbeat   time.Duration // 10 ms to 1 min
-	Dead        time.Duration // load stops this plus Grace after the last acknowledged heartbeat: from 3 heartbeats
+	Dead        time.Duration // load stops Dead + Grace after the last acknowledged heartbeat: at least 3 heartbeats
 	Grace       time.Duration // 0 to 10 min
-	Drain       time.Duration // for replies in flight when an attempt is stopped: 0 to 1 min
+	Drain       time.Duration // how long a stopped attempt waits for replies in flight: 0 to 1 min
 	Resend      time.Duration // time without progress before entries are sent again: 10 ms to 1 min
-	Retention   time.Duration // of entries that were not taken, after the end of their attempt: 0 to 24 h
+	Retention   time.Duration // how long unacknowledged entries are kept after their attempt ends: 0 to 24 h
 	Remember    time.Duration // how long ended attempts are remembered, to refuse late run requests: 1 s to 24 h
 	Buffer      int           // entries of a stream that are sent but not durable, and as many unsent: 2 to 1,024
 	Commands    int           // queue of commands for the worker's task: 16 to 65,536
-	CallTimeout time.Duration // for one reply of the manager: 10 ms to 1 min
+	CallTimeout time.Duration // time limit of one call to the manager: 10 ms to 1 min
 	RetryMost   time.Duration // maximum wait before a call is repeated: 1 ms to 1 min
 	MaxInFlight int           // outstanding requests of one attempt: 1 to 100,000
 	// StopWithin bounds the shutdown: half of it for attempts to finish, the rest to hand them over. 0 to 10 min; 0
@@ -42,7 +42,7 @@ const (
 	shortStop          = time.Second
 	minEntries         = 2 // also the minimum of Config.Buffer
 	minResend          = 50 * time.Millisecond
-	frequentHeartbeats = 3 // heartbeats in the time of one
+	frequentHeartbeats = 3 // factor by which heartbeats become more frequent
 )
 
 // maxBuffered bounds the memory of one attempt's entries that the gate does not have yet, in bytes.

@@ -23,6 +23,7 @@ func streamOf(job string, shard uint32) stats.Stream {
 	return stats.Stream{Job: job, Datacenter: "dc", Workflow: "wf", Shard: shard, Attempt: 1}
 }
 
+// A tombstone keeps how an attempt ended until the tombstone expires.
 func TestWhatEndedIsRememberedForItsTimeAndHow(t *testing.T) {
 	stones := newTombstones(10 * time.Second)
 	how := protocol.Running{Ended: true, State: protocol.EndCutOff, Rest: true}
@@ -47,7 +48,7 @@ func TestWhatEndedIsRememberedForItsTimeAndHow(t *testing.T) {
 	require.Empty(t, stones.list)
 }
 
-func TestAStopThatIsAskedForAgainIsOneMemory(t *testing.T) {
+func TestARepeatedStopMakesOneTombstone(t *testing.T) {
 	stones := newTombstones(time.Second)
 	for range 10 {
 		stones.addJob("a", 0)
@@ -60,7 +61,7 @@ func TestAStopThatIsAskedForAgainIsOneMemory(t *testing.T) {
 	require.False(t, stones.jobHasEnded("a"), "the oldest went")
 }
 
-func TestHowAnEngineReturnedIsHowItsAttemptEnded(t *testing.T) {
+func TestAnEnginesErrorDecidesHowItsAttemptEnded(t *testing.T) {
 	for _, c := range []struct {
 		err   error
 		state protocol.EndState
@@ -91,6 +92,7 @@ func TestTheFirstValueOfANameStays(t *testing.T) {
 	require.False(t, p.add(load.Value{Name: "one too many"}))
 }
 
+// A higher backpressure level makes periodic reports less frequent.
 func TestTheLevelSpacesPeriodicReports(t *testing.T) {
 	const window = 250 * time.Millisecond
 	for level, windows := range map[backpressure.Level]int{

@@ -1,7 +1,7 @@
 // Package worker runs load and reports exactly what it did.
 //
 //	requests.go    handles the manager's messages: run, stop, extend, marks
-//	attempt.go     one attempt: its engine, its release gate, its end; attempt_state.go has its states
+//	attempt.go     one attempt: its engine, its check before each send, its end; attempt_state.go has its states
 //	provided.go    the values that replies provided
 //	tombstones.go  remembers what has ended, and how
 //	report.go      cuts windows into entries, and sends these in batches
@@ -16,12 +16,12 @@
 //	report          sends one report at a time, so that a slow connection delays no cut
 //	heartbeat       registers, and records when the last acknowledged heartbeat was sent
 //	leave           waits until shutdown is requested
-//	attempt/STREAM  the engine of one attempt; it uses a tally, a gate and a context
+//	attempt/STREAM  the engine of one attempt; it uses a tally, the lease and a context
 //
-// A worker stops its load by itself when no manager has replied for dead + grace, because another worker may
-// have replaced it. It measures that time on its own monotonic clock, from the sending of the last acknowledged
-// heartbeat, and checks it in the same step that releases a request. Load that was stopped this way never continues:
-// its last entry is not final, and once all entries are durable, or the stream is closed, another worker may run the
-// remainder. The worker keeps its measurements until the gate has them, the gate reports that it will never take
-// them, or their retention is over. A worker that restarts continues nothing.
+// A worker stops its load by itself when no manager has replied for dead + grace, because another worker may have
+// replaced it. It measures that time on its own monotonic clock, from the sending of the last acknowledged heartbeat,
+// and checks it in the same step that releases a request. Load that was stopped this way never continues: its last
+// entry is not final, and once all entries are durable, or the stream is closed, another worker may run the remainder.
+// The worker keeps its measurements until the gate has them, the gate reports that it will never take them, or their
+// retention is over. A worker that restarts continues nothing.
 package worker

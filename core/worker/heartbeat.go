@@ -24,12 +24,12 @@ type connection struct {
 	gateBoot   uint64        // boot id of the gate, from the last manager that responded
 	term       uint64        // term of the last manager that responded
 	interval   time.Duration // between heartbeats, as set by the manager
-	silence    time.Duration // as last logged
+	silence    time.Duration // the manager's silence timeout, as last logged
 	watch      jobclock.Watch
 }
 
-// heartbeatLoop registers at the manager and sends it heartbeats. Only an acknowledged heartbeat renews the leases, and
-// it counts from when it was sent: the manager's own count starts no earlier.
+// heartbeatLoop registers at the manager and sends it heartbeats. Only an acknowledged heartbeat renews the leases. A
+// renewal counts from when the heartbeat was sent, because the manager's timeout starts no earlier than that.
 func (w *Worker) heartbeatLoop() {
 	c := connection{interval: w.config.Heartbeat}
 	for w.ctx.Err() == nil {
@@ -70,8 +70,8 @@ func (w *Worker) heartbeatLoop() {
 	}
 }
 
-// managerFailed handles a call that no manager replied to as the leader. With several managers, the next call
-// goes to another one.
+// managerFailed handles a call that no manager replied to as the leader. With several managers, the next call goes to
+// the next manager.
 func (w *Worker) managerFailed(c *connection, err error) {
 	c.failed++
 	if errors.Is(err, registration.NoGate) {
@@ -98,7 +98,7 @@ func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.Mana
 	w.contact.Answered(w.env)
 	w.env.Note(fact.Heartbeat{Answered: true, At: sent}) // in the step that renews the leases: MustDo may wait
 	lost := c.watch.Take(reply.Pulse, sent, w.env.Now())
-	// The machine was suspended for the time lost. That time counts against the leases, as it does at the manager.
+	// The machine was suspended for the duration lost. That time counts against the leases, as it does at the manager.
 	w.leases.answered.Add(-int64(lost))
 	w.renewLeases(sent)
 	w.stops.Store(reply.Stops)
@@ -130,14 +130,14 @@ func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.Mana
 	})
 }
 
-// adoptTimes adopts the manager's times, because the manager uses them to decide when the worker has certainly
-// stopped.
+// adoptTimes adopts the manager's heartbeat interval and silence timeout, because the manager uses them to decide when
+// the worker has certainly stopped.
 func (w *Worker) adoptTimes(c *connection, reply *protocol.ManagerReply) {
 	if reply.Heartbeat <= 0 || reply.Silence <= 0 {
 		return // an interval of 0 would flood the manager
 	}
 	own := w.config.Dead + w.config.Grace
-	interval := min(reply.Heartbeat, reply.Silence/minHeartbeats) // or one slow reply would stop the load
+	interval := min(reply.Heartbeat, reply.Silence/minHeartbeats) // otherwise one slow reply would stop the load
 	differs := reply.Heartbeat != w.config.Heartbeat || reply.Silence != own
 	if differs && (interval != c.interval || reply.Silence != c.silence) {
 		w.env.Log().Warn(fmt.Sprintf("the manager's times apply: a heartbeat every %v, and load stops after %v "+

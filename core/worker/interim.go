@@ -21,7 +21,7 @@ const (
 type soFar struct {
 	tally   stats.Tally
 	waiting stats.Steps
-	durable uint64       // the outbox's mark when waitsAt was set
+	durable uint64       // the outbox's last durable entry when waitsAt was set
 	waitsAt core.Instant // since when entries wait without any progress; 0: none waits
 }
 

@@ -10,9 +10,9 @@ import (
 )
 
 // leases decide whether attempts may send. A manager that has received nothing from a worker for long enough has
-// another one run its attempts. So each attempt has a lease, which holds while heartbeats are acknowledged and ends for
-// good when none was acknowledged for the lease's silence. The manager sets the silence with each attempt, because it
-// waits for the same time.
+// another worker run its attempts. So each attempt has a lease, which holds while heartbeats are acknowledged, and ends
+// for good when none was acknowledged for a timeout called the silence. The manager sets the silence with each attempt,
+// because it waits for the same time.
 //
 // The heartbeat task renews leases, the streams task grants them, and engines check them from their own tasks.
 type leases struct {
@@ -44,7 +44,7 @@ func (l *leases) silent(now core.Instant) time.Duration {
 	return now.Sub(core.Instant(l.answered.Load()))
 }
 
-// grant begins a lease. It returns nil if the newest acknowledged heartbeat is already older than silence.
+// grant begins a lease. It returns nil if the newest acknowledged heartbeat was sent longer ago than silence.
 func (l *leases) grant(now core.Instant, silence time.Duration) *lease {
 	l.mu.Lock()
 	defer l.mu.Unlock()

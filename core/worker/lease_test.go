@@ -62,7 +62,7 @@ func TestHowLongLoadRunsWithoutAnAnswerIsTheManagersDecision(t *testing.T) {
 func TestHeartbeatsComeAtTheManagersInterval(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.times.Heartbeat, s.times.Silence = 100*time.Millisecond, time.Second
-		s.sleep(2 * time.Second) // the answer to the next heartbeat carries it
+		s.sleep(2 * time.Second) // the response to the next heartbeat carries the interval
 		before := s.beats
 		s.sleep(2 * time.Second)
 		require.InDelta(r, 20, s.beats-before, 2)
@@ -92,7 +92,7 @@ func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
 	})
 }
 
-// The manager may have answered a heartbeat before its gate returned, and then requested an attempt.
+// The manager may have responded to a heartbeat before its gate returned, and then requested an attempt.
 func TestWhatBeganAfterAHeartbeatIsNotStoppedByItsAnswer(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)

@@ -76,7 +76,7 @@ func (w *Worker) decline(stream stats.Stream) protocol.Running {
 	return how
 }
 
-// stopReplaced stops a worker whose name another process has taken. Its manager has its attempts closed.
+// stopReplaced stops a worker whose name another process has taken. The manager asks the gate to close its attempts.
 func (w *Worker) stopReplaced() {
 	w.replaced = true
 	w.env.Log().Error("worker ends: another of its name has registered", "worker", w.config.Name)

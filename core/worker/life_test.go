@@ -172,7 +172,7 @@ func TestAWorkerThatIsAskedToStopHandsOverWhatItHasNotFinished(t *testing.T) {
 	})
 }
 
-func TestARestIsHandedOverOnlyOnceAllThatWasDoneIsDurable(t *testing.T) {
+func TestARemainderIsHandedOverOnlyOnceAllEntriesAreDurable(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)
 		s.sleep(2 * time.Second)
@@ -189,9 +189,9 @@ func TestARestIsHandedOverOnlyOnceAllThatWasDoneIsDurable(t *testing.T) {
 	})
 }
 
-// A worker that is answered again after dead + grace must not continue: an engine that slept the whole time would
-// not have noticed.
-func TestWhatRanWhenAWorkerWasCutOffNeverGoesOn(t *testing.T) {
+// A worker that gets responses again after dead + grace must not continue its load, even if its engine slept the whole
+// time and did not notice the expired lease.
+func TestLoadNeverResumesAfterAWorkerWasCutOff(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		slow := s.request(10 * time.Minute)
 		slow.Plan.Rate = load.Rate{Count: 1, Per: 20 * time.Second}
@@ -238,7 +238,7 @@ func TestALaterAttemptRunsTheRemainder(t *testing.T) {
 	})
 }
 
-func TestADeadlineThatIsPutOffHolds(t *testing.T) {
+func TestAnExtendedDeadlineHolds(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		short := s.request(8 * time.Second)
 		short.Deadline = 4 * time.Second

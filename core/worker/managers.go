@@ -29,10 +29,10 @@ func (m *managers) describe() core.Address {
 	return core.Address(strings.Join(names, " or "))
 }
 
-// errOutdated means that a former leader has responded, which does not know yet that another manager has replaced it.
+// errOutdated means that a previous leader has responded, which does not know yet that another manager has replaced it.
 var errOutdated = errors.New("another manager leads by now")
 
-// isOutdated reports whether the reply is of a manager that led before the last one that responded.
+// isOutdated reports whether the reply comes from an earlier leader than the previous reply did.
 func (c *connection) isOutdated(reply *protocol.ManagerReply) bool {
 	return reply.GateBoot == c.gateBoot && reply.Term < c.term
 }

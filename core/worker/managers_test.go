@@ -19,10 +19,10 @@ func TestAWorkerDoesNotReturnToAnEarlierLeader(t *testing.T) {
 		reply    protocol.ManagerReply
 		outdated bool
 	}{
-		{protocol.ManagerReply{GateBoot: 3, Term: 4}, true}, // it has not heard yet that another one leads
+		{protocol.ManagerReply{GateBoot: 3, Term: 4}, true}, // it does not know yet that it was replaced
 		{protocol.ManagerReply{GateBoot: 3, Term: 5}, false},
 		{protocol.ManagerReply{GateBoot: 3, Term: 6}, false},
-		{protocol.ManagerReply{GateBoot: 4, Term: 1}, false}, // of a new gate without a ledger
+		{protocol.ManagerReply{GateBoot: 4, Term: 1}, false}, // a new gate without a ledger
 	} {
 		require.Equal(t, x.outdated, c.isOutdated(&x.reply), "%+v", x.reply)
 	}

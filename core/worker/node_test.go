@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// few is enough here: these tests cover the thin tasks; the scenarios cover the protocol.
+// few is enough seeds here: these tests cover only the worker's tasks, and package scenarios covers the protocol.
 var few = simtest.Options{Seeds: 20}
 
 // stage is a worker and a peer whose script plays its manager. It also observes the engine.
@@ -37,25 +37,25 @@ type stage struct {
 	seen   roletest.Recorder
 
 	incarnation   uint64
-	deaf          bool // heartbeats are not answered
+	deaf          bool // heartbeats get no response
 	gateless      bool // heartbeats are refused for lack of a gate
 	busy          bool // every second heartbeat is refused with Busy
 	registrations int
-	refusal       error         // of registrations
+	refusal       error         // the error with which registrations are refused
 	slow          time.Duration // how long a registration takes
 	beats         int
 	level         backpressure.Level
-	times         protocol.ManagerReply // Heartbeat, Silence and NoGate of every answer
+	times         protocol.ManagerReply // Heartbeat, Silence and NoGate of every response
 	unknown       bool                  // the manager does not know the worker
 	conflict      bool                  // another process has its name
-	mute          bool                  // ends are not answered
+	mute          bool                  // reports of an attempt's end get no response
 	hello         protocol.WorkerHello
 	beat          protocol.WorkerHeartbeat
 	ended         []protocol.Ended
-	result        error // of Run
+	result        error // what Run has returned
 	marking       bool  // entries are marked durable
 
-	lastReport core.Instant // on the worker's clock, when its last answered heartbeat was sent
+	lastReport core.Instant // on the worker's clock, when its last acknowledged heartbeat was sent
 	released   core.Instant // on the same clock, when its last request was released
 	sent       int
 	accepted   int

@@ -24,7 +24,7 @@ import (
 // exact is a World in which no task is delayed, so that a script can expect exact times and numbers.
 var exact = sim.Config{Stalls: sim.Quiet()}
 
-// playExact plays a script once in such a World. The worker takes the given rare branches.
+// playExact plays a script once in a World without delays. The worker takes the given rare branches.
 func playExact(t *testing.T, change func(*Config), script func(r *check.Run, s *stage), rare ...string) {
 	t.Helper()
 	if change == nil {

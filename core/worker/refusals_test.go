@@ -27,7 +27,7 @@ func (w *Worker) taken() string {
 	return text.String()
 }
 
-// A refused request has no effect: its sender, and the manager that replaced it, both count on that.
+// A refused request has no effect. Both its sender and the manager that replaced the sender rely on that.
 func TestARefusedRequestChangesNothing(t *testing.T) {
 	another := func(s *stage, change func(run *protocol.Run)) *protocol.Run {
 		run := s.request(time.Minute)

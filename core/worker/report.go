@@ -94,7 +94,7 @@ func (a *attempt) maxEntry() int {
 	return size
 }
 
-// gather takes the entries to send out of the outboxes: of ended attempts, and of all if periodic is set. full
+// gather takes the entries to send out of the outboxes of ended attempts, or of all attempts if periodic is set. full
 // reports that there may be more.
 func (w *Worker) gather(now core.Instant, periodic bool) (out outgoing, full bool) {
 	maxEntries, size := protocol.MostEntries, 0

@@ -14,7 +14,7 @@ import (
 )
 
 // A manager that is gone refuses at once: the worker must not retry at once.
-func TestReportsThatNobodyTakesAreNotSentWithoutPause(t *testing.T) {
+func TestFailedReportsAreRetriedWithBackoff(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start(5 * time.Second)

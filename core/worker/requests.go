@@ -31,7 +31,7 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 		return none, rpc.Errorf(rpc.NotFound, "worker %s: incarnation %d is gone", w.config.Name,
 			run.Incarnation)
 	}
-	if run.Owner == nil { // a manager reports no edition to its workers, but every supported one names the owner
+	if run.Owner == nil { // managers report no edition, but all supported releases set Owner
 		return none, rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("the manager of worker "+w.config.Name))
 	}
 	if a := w.find(run.Stream); a != nil && run.Token < a.run.Token {
@@ -107,7 +107,8 @@ func (w *Worker) handleStop(_ core.Address, in *protocol.Stop, r rpc.Responder) 
 	})
 }
 
-// handleStops adds the orders of a manager that refuses this worker. If the queue is full, they come again.
+// handleStops stores the job cancellations ("orders") that a manager sends when it refuses this worker. If the command
+// queue is full, they are dropped; the manager sends them again.
 func (w *Worker) handleStops(_ core.Address, in *stops.List, _ rpc.Responder) {
 	kept := w.stops.Load()
 	all, _ := kept.With(in.Orders...)

@@ -24,7 +24,7 @@ type rules struct {
 	refused  []*lease   // leases not renewed for lack of a gate, since the last acknowledged heartbeat
 }
 
-// watched is an attempt, and the traffic about it.
+// watched is an attempt, with what the rules know of the messages about it.
 type watched struct {
 	*attempt
 	claims   *duty.Claims

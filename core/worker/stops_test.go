@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-func TestAWorkerObeysOnlyOrdersThatBindItsJob(t *testing.T) {
+func TestAWorkerObeysOnlyCancellationsThatApplyToItsJob(t *testing.T) {
 	playExact(t, func(*Config) {}, func(r *check.Run, s *stage) {
 		run := s.request(time.Minute)
 		run.Owner = &stops.Owner{Client: "ann"}

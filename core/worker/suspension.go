@@ -14,10 +14,10 @@ import (
 // was suspended, so the plan, its changes and the windows stay in step with the rest of the job.
 type planClock struct {
 	core.Env
-	lost atomic.Int64 // time.Duration
+	lost atomic.Int64 // time.Duration: how long the machine was suspended
 
 	// The fields below are owned by the streams task.
-	lead         time.Duration // the part of lost that no pulse has shown
+	lead         time.Duration // the part of lost that no jobclock.Pulse of a manager has confirmed
 	wallStep     time.Duration // the last jump of the wall clock since the attempt began
 	comparedWith uint64        // the manager whose time of the job was last compared with this clock
 }

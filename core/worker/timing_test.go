@@ -33,7 +33,7 @@ func (s *stage) numbers() (numbers []uint64) {
 
 func neverResend(c *Config) { c.Resend = time.Minute }
 
-func TestWhatMayBeLostIsSentAgainWithoutWaitingForTheResend(t *testing.T) {
+func TestEntriesThatMayBeLostAreResentBeforeTheResendTimeout(t *testing.T) {
 	for name, c := range map[string]struct {
 		lose func(s *stage)
 		want []uint64
@@ -86,7 +86,7 @@ func TestAWorkerWakesByItselfForEachWindowResendAndRetention(t *testing.T) {
 	})
 }
 
-func TestTheLevelOfAMarkOrAHeartbeatSpacesReports(t *testing.T) {
+func TestBackpressureFromAMarkOrAHeartbeatSpacesReports(t *testing.T) {
 	const unknown = backpressure.Reject + 1
 	for level, want := range map[backpressure.Level]int{
 		backpressure.None: 16, backpressure.Throttle: 8, backpressure.Batch: 4, backpressure.Reject: 0, unknown: 0,
@@ -270,7 +270,7 @@ func TestEntriesShowWhatIsInFlightAndWhichChangesAreFollowed(t *testing.T) {
 		s.callRun(request)
 		request.Plan.Changes = []load.Change{{At: 5 * time.Second, Action: load.Pause}}
 		s.callRun(request)
-		s.callRun(s.request(time.Minute)) // An older request has been overtaken.
+		s.callRun(s.request(time.Minute)) // An earlier request arrives late.
 		s.sleep(2 * time.Second)
 		require.Zero(r, s.entries[0].Followed)
 		last := s.entries[len(s.entries)-1]
@@ -310,7 +310,7 @@ func TestAnOutboxHasTheBoundsOfTheConfiguration(t *testing.T) {
 	})
 }
 
-// A sleeping engine does not ask for its lease, so the worker has to wake it.
+// A sleeping engine does not check its lease, so the worker has to wake it.
 func TestAnExpiredLeaseStopsAnEngineThatSleeps(t *testing.T) {
 	engine := func(ctx context.Context, env core.Env, _ load.Assignment, _ load.Recorder) error {
 		return env.Sleep(ctx, time.Hour)

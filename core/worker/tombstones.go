@@ -9,16 +9,16 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// tombstones remember what must not start again, and how it ended. A run request may arrive after the end of its
-// job, arrive twice, or come from a new manager that asks how the attempt ended. Tombstones outlive the attempt by
-// more than a manager's restart or a delayed message takes, because nothing else distinguishes a late request from
-// a new one. The streams task owns them.
+// tombstones remember what must not start again, and how it ended. A run request may arrive after the end of its job,
+// arrive twice, or come from a new manager that asks how the attempt ended. Tombstones outlive the attempt by more than
+// a manager's restart or a delayed message takes, because nothing else distinguishes a late request from a new request.
+// The streams task owns them.
 type tombstones struct {
 	keep time.Duration
 	list []tombstone
 }
 
-// tombstone is for a stream or, without a datacenter, for a whole job.
+// tombstone records the end of a stream or, if it has no datacenter, of a whole job.
 type tombstone struct {
 	stream stats.Stream
 	how    protocol.Running

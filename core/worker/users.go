@@ -17,7 +17,7 @@ const minUserStall = time.Second
 // users is how far the users of an attempt have come. The gate needs that to notice users who do not run, and to have a
 // successor continue.
 type users struct {
-	through      core.Instant // of planClock; earlier stalls are in the fields below, or in the warm-up
+	through      core.Instant // an instant of planClock; earlier stalls are in the fields below, or in the warm-up
 	stalled      uint64       // user-milliseconds
 	longestStall time.Duration
 

@@ -9,12 +9,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// inFlight finds out how long an attempt's requests in flight have waited, from the counts of each window alone, so a
-// request costs nothing more. It assumes that the oldest requests end first, which makes its times lower bounds.
+// inFlight estimates how long an attempt's requests in flight have waited. It uses only the counts of each window, so
+// it adds no cost per request. It assumes that the oldest requests end first, which makes its times lower bounds.
 type inFlight struct {
 	steps    []stepInFlight // the step without a name stands for all requests
-	position uint64         // of the plan, at the last update
-	at       core.Instant   // of the last update
+	position uint64         // position in the plan at the last update
+	at       core.Instant   // time of the last update
 	caughtUp core.Instant   // when the requests that a stall in the warm-up has delayed have been sent
 	warmedUp bool           // the last update was after the warm-up
 }
@@ -30,7 +30,7 @@ type stepInFlight struct {
 	cohorts  []cohort // the other requests, the oldest first
 }
 
-// cohort is a number of requests that had started at some time.
+// cohort is a group of requests that had all started by a given time.
 type cohort struct {
 	at    core.Instant
 	count int64
@@ -67,7 +67,8 @@ func endedRequests(t *stats.Tally) uint64 {
 	return t.Requests.Counts.Planned()
 }
 
-// count records that requests of a step have started and ended. endedMeasured of the latter were after the warm-up.
+// count records how many requests of a step have started and ended. endedMeasured is how many of the ended requests
+// were measured, that is, after the warm-up.
 func (f *inFlight) count(step string, now core.Instant, started, ended, endedMeasured uint64) {
 	i := slices.IndexFunc(f.steps, func(s stepInFlight) bool { return s.name == step })
 	if i < 0 {

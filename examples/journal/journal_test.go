@@ -18,7 +18,7 @@ import (
 // writer writes to a journal, opens it again after failures and crashes, and checks what it finds.
 type writer struct {
 	run     *check.Run
-	records []string // those that the last process found, then those that it appended
+	records []string // the records that the last process found, then the records that it appended
 	safe    int      // how many of them must be found
 	opened  int
 }
@@ -40,7 +40,7 @@ func (w *writer) write(env core.Env, disk core.Disk) error {
 			}
 		}
 		if log.Sync() != nil {
-			if err := log.Sync(); err != nil { // whoever tries again must not be told that all is well
+			if err := log.Sync(); err != nil { // a second Sync after a failed Sync must not report success
 				return err
 			}
 		}

@@ -47,7 +47,7 @@ func TestTheStoreIsLinearizable(t *testing.T) {
 
 func write(history *check.History, id int, server string, value int) {
 	operation := history.Call(id, model.Write[int]{Value: value})
-	if put(server, value) == nil { // otherwise it stays open: it may have been stored all the same
+	if put(server, value) == nil { // otherwise the operation stays open: the value may have been stored
 		operation.Return(nil)
 	}
 }
@@ -56,7 +56,7 @@ func read(history *check.History, id int, server string) error {
 	operation := history.Call(id, model.Read{})
 	value, err := get(server)
 	if err != nil {
-		operation.Refuse() // a read without an answer says nothing
+		operation.Refuse() // a failed read tells the checker nothing
 		return err
 	}
 	operation.Return(value)

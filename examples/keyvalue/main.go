@@ -47,7 +47,7 @@ func (s server) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{key}", func(w http.ResponseWriter, r *http.Request) {
 		latest, err := s.read(r.Context(), r.PathValue("key"))
-		if err == nil { // a later read must not return an older value
+		if err == nil { // a later read must not return an earlier value
 			err = s.write(r.Context(), latest)
 		}
 		if err != nil {
@@ -70,7 +70,7 @@ func (s server) routes() http.Handler {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		}
 	})
-	// What the servers ask each other.
+	// The servers call these routes on each other.
 	mux.HandleFunc("GET /copies/{key}", func(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode( // if this response is lost, the caller uses other servers
 			s.values.get(r.PathValue("key")))

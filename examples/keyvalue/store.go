@@ -72,7 +72,7 @@ func (s *store) get(key string) entry {
 	return s.latest[key]
 }
 
-// put stores an entry, unless there is a newer one. When it returns, a loss of power does not matter.
+// put stores an entry, unless a newer entry exists. Once it returns, the entry survives a loss of power.
 func (s *store) put(e entry) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

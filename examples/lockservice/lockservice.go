@@ -19,7 +19,7 @@ const (
 
 // Request is what clients send to both services; each uses the fields that it needs.
 type Request struct {
-	Token uint64 // of the lease that the client holds
+	Token uint64 // fencing token of the lease that the client holds
 	Value uint64 // to be written
 }
 

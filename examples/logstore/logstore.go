@@ -29,10 +29,10 @@ type Store struct {
 	folder string
 	bug    Bug
 	log    *os.File
-	length int // of the log, in records
+	length int // length of the log, in records
 }
 
-// maxLog is the number of records after which the log goes to the snapshot.
+// maxLog is the number of records after which the log is compacted into the snapshot.
 const maxLog = 12
 
 // Open returns the store of a folder, which must exist.

@@ -38,7 +38,7 @@ func TestPowerCutsWithARenameWithoutSync(t *testing.T) {
 	cluster.Store(t, "./cmd/logstore", "-bug="+string(logstore.RenameWithoutSync))
 }
 
-// The method Store has a disk like ext4 in all runs.
+// The method Store simulates a disk that behaves like ext4 in every run.
 func TestPowerCutsWithAnIgnoredSyncError(t *testing.T) {
 	cluster.New(t).Store("./cmd/logstore", "-bug="+string(logstore.IgnoredSyncError))
 }

@@ -20,7 +20,7 @@ func TestFixedLostUpdate(t *testing.T) { depositUnderFaults(t, "") }
 func TestBugLateFlush(t *testing.T)   { depositAndCutPower(t, "2") }
 func TestFixedLateFlush(t *testing.T) { depositAndCutPower(t, "1") }
 
-// The ready checks need requests, and no assertion.
+// The ready-made checks need only requests, and no assertion.
 func TestReadyLostUpdate(t *testing.T)        { depositsInOrder(t, "lost-update") }
 func TestFixedReadyLostUpdate(t *testing.T)   { depositsInOrder(t, "") }
 func TestReadyDoubleCharge(t *testing.T)      { chargeOnce(t, "double-charge") }
@@ -34,7 +34,7 @@ func startBank(c *cluster.Cluster, bug string, options ...cluster.DatabaseOption
 
 func post(path string) cluster.Request { return cluster.HTTP("POST", "http://bank:8080/"+path, "") }
 
-// requireDeposits allows more deposits than were confirmed: one whose response is lost may have taken effect.
+// requireDeposits allows more deposits than were confirmed: a deposit whose response is lost may have taken effect.
 func requireDeposits(t *testing.T, db *cluster.MySQL, confirmed int) {
 	t.Helper()
 	balance, err := strconv.Atoi(db.Query("SELECT balance FROM accounts WHERE name = 'ann'")[0][0])
@@ -69,7 +69,7 @@ func depositAndCutPower(t *testing.T, flush string) {
 	db := startBank(cluster.New(t), "", cluster.Setting("innodb_flush_log_at_trx_commit", flush))
 	for range deposits {
 		response, err := post("deposit?account=ann").Send()
-		if isTimeout(err) { // The search also delays goroutines, which explains no other error.
+		if isTimeout(err) { // The search also delays goroutines, which can cause timeouts but no other error.
 			t.Skip("a delay has outlasted the timeout of a request:", err)
 		}
 		if err != nil || !strings.HasPrefix(response, "200 ") {

@@ -31,7 +31,7 @@ func (b bank) deposit(ctx context.Context, r *http.Request) (int64, error) {
 	}
 	defer tx.Rollback()
 	read := "SELECT balance FROM accounts WHERE name = ? FOR UPDATE"
-	if b.bug == "lost-update" { // At REPEATABLE READ, both of two such transactions commit. PostgreSQL aborts one.
+	if b.bug == "lost-update" { // At REPEATABLE READ, two concurrent deposits both commit. PostgreSQL aborts one.
 		read = "SELECT balance FROM accounts WHERE name = ?"
 	}
 	var balance int

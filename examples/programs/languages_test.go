@@ -28,7 +28,7 @@ func startPython(n *cluster.Node, args []string) {
 }
 
 func startNode(n *cluster.Node, args []string) {
-	n.Setenv("NODE_PATH", "/usr/share/nodejs") // Debian's node-pg is there. One in node_modules comes first.
+	n.Setenv("NODE_PATH", "/usr/share/nodejs") // Debian installs node-pg there. A copy in node_modules comes first.
 	n.StartServer("node", append([]string{"bank/bank.js"}, args...)...)
 }
 

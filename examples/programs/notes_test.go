@@ -41,8 +41,8 @@ func (n notes) has(id int) (found bool, err error) {
 	return found, err
 }
 
-// write calls add with the numbers from 0, with a pause between them, until one fails. It returns those that were
-// confirmed. The first one must be: faults begin only after it.
+// write calls add with the numbers from 0, with a pause between them, until a call fails. It returns the numbers that
+// were confirmed. The first call must succeed: faults begin only after it.
 func write(t *testing.T, count int, pause time.Duration, disturb func(), add func(id int) error) (confirmed []string) {
 	t.Helper()
 	if err := add(0); err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// In transaction pooling, each transaction may run on another connection to the server. A SET stays with that one, so a
-// later statement has the schema of another tenant, or none. SET LOCAL ends with its transaction.
+// In transaction pooling, each transaction may run on another connection to the server. A SET stays with its
+// connection, so a later statement has the schema of another tenant, or none. SET LOCAL ends with its transaction.
 func TestBugSessionState(t *testing.T)   { addNotesOfTenants(t, "session") }
 func TestFixedSessionState(t *testing.T) { addNotesOfTenants(t, "transaction") }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// A primary that is cut off from its replica and the Sentinels goes on to confirm writes. The failover drops them.
+// A primary that is cut off from its replica and the Sentinels keeps confirming writes. The failover drops them.
 func TestBugSentinel(t *testing.T) { writeDuringFailover(t, addNote) }
 
 // WAIT makes a write count only when the replica has it. That is enough for one replica and no restarts. With several,

@@ -16,7 +16,7 @@ import (
 
 func TestEntriesAreKept(t *testing.T) { appendAndRead(t) }
 
-// This one fails: a power cut takes what was not synced.
+// This test fails: a power cut loses what was not synced.
 func TestEntriesAreKeptWithoutSync(t *testing.T) { appendAndRead(t, "-nosync") }
 
 var names = []string{"a", "b", "c"}
@@ -28,7 +28,7 @@ func startServers(c *cluster.Cluster, args ...string) (nodes []*cluster.Node) {
 	return nodes
 }
 
-// appendAndRead appends entries while machines lose their power and are cut off. At the end, all lose it at once.
+// appendAndRead appends entries during power cuts and partitions. At the end, all machines lose power at once.
 func appendAndRead(t *testing.T, args ...string) {
 	c := cluster.New(t)
 	c.UseRealisticNetwork()

@@ -16,7 +16,7 @@ func TestReadsAreLinearizable(t *testing.T) { checkRegister(t, "-reads=barrier")
 func TestReadsByLease(t *testing.T)      { checkRegister(t, "-reads=lease") }
 func TestReadsByLeaderFlag(t *testing.T) { checkRegister(t, "-reads=flag") }
 
-// checkRegister takes the last entry of the list for the value of a register.
+// checkRegister treats the last entry of the list as the value of a register.
 func checkRegister(t *testing.T, reads string) {
 	c := cluster.New(t)
 	c.UseRealisticNetwork()

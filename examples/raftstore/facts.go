@@ -14,7 +14,7 @@ type recovered struct{ storage *storage }
 // AppendText implements core.Event.
 func (f recovered) AppendText(b []byte) []byte {
 	hard := f.storage.hard
-	last, _ := f.storage.LastIndex() // A MemoryStorage always has one.
+	last, _ := f.storage.LastIndex() // MemoryStorage.LastIndex never fails.
 	return fmt.Appendf(b, "recovered term %d, vote %d, and the log up to %d", hard.GetTerm(), hard.GetVote(), last)
 }
 

@@ -146,7 +146,7 @@ func stateMachineSafety() observer {
 
 // promisesSurvive: after a restart, a server has the term, the vote and the entries that it has told others about.
 func promisesSurvive() observer {
-	type promise struct{ term, vote, index uint64 } // vote and index are those of that term
+	type promise struct{ term, vote, index uint64 } // vote and index belong to that term
 	promises := map[string]promise{}
 	return func(o check.Observation) error {
 		p := promises[o.Node]

@@ -37,7 +37,7 @@ func checksum(length, content []byte) uint32 {
 	return crc32.Update(crc32.ChecksumIEEE(length), crc32.IEEETable, content)
 }
 
-// replaceFile replaces a file by one with a single record, and returns it open. A crash leaves one of the two.
+// replaceFile atomically replaces a file with a new file that has a single record, and returns the new file open.
 func replaceFile(disk core.Disk, name string, m proto.Message) (*recordFile, error) {
 	created, err := disk.Create(name + ".new")
 	if err != nil {

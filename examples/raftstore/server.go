@@ -51,7 +51,7 @@ const doMethod rpc.Method[request, response] = "store.do"
 type call struct {
 	request
 	ctx       context.Context
-	readIndex uint64 // of a read: the commit index that a quorum has confirmed
+	readIndex uint64 // for a read: the commit index that a quorum has confirmed
 	response  response
 	err       error
 	done      *core.Latch
@@ -72,7 +72,7 @@ type server struct {
 	state         *state
 	applied       uint64
 	snapshotIndex uint64
-	waiting       map[operationID]*call // for their entry, or for their read index
+	waiting       map[operationID]*call // calls that wait for their entry, or for their read index
 	reads         []*call               // these wait until their read index is applied
 	sentSnapshots []uint64              // the receivers of snapshots that are not reported to Raft yet
 }
@@ -162,7 +162,7 @@ func (s *server) loop(ctx context.Context) error {
 			s.dropEndedCalls()
 		}
 		for m, ok := s.inbox.TryTake(); ok; m, ok = s.inbox.TryTake() {
-			_ = s.raft.Step(m) // It refuses messages of strangers, and proposals that it cannot forward.
+			_ = s.raft.Step(m) // Step refuses messages of unknown peers, and proposals that it cannot forward.
 		}
 		s.beginCalls()
 		for s.raft.HasReady() {

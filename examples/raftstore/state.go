@@ -37,7 +37,7 @@ type state struct {
 	size int // an upper bound of the size of its snapshot
 }
 
-// content is what a snapshot has.
+// content is the data in a snapshot.
 type content struct {
 	Values map[string]string
 	// Sessions has the sequence number of each client's latest write. A retry may put a write into the log twice, and

@@ -23,7 +23,7 @@ const (
 // failed sync has stored, and a second sync does not tell. Open it again.
 type storage struct {
 	*raft.MemoryStorage
-	id   uint64 // of the server; each record of the log has it
+	id   uint64 // the server's ID; each record of the log has it
 	disk core.Disk
 	wal  *recordFile
 	hard *pb.HardState
@@ -192,7 +192,7 @@ func (s *storage) writeSnapshot(snapshot *pb.Snapshot) error {
 	return file.Close()
 }
 
-// writeWAL replaces the log by one with the hard state, and with the entries from an index on.
+// writeWAL replaces the log with a new log that has the hard state, and the entries from an index on.
 func (s *storage) writeWAL(from uint64) error {
 	entries, err := s.entriesFrom(from)
 	if err := errors.Join(err, s.close()); err != nil {

@@ -44,7 +44,7 @@ func TestStore(t *testing.T) {
 			}
 			world.AddNode(name, func(env core.Env) { serve(r, env, config) })
 		}
-		// Each server has a reader of its own, which stays even if it is cut off. Writers go to any that responds.
+		// Each server has its own reader, even if it is cut off. Writers use any server that responds.
 		for i := range servers {
 			addClient(r, world, fmt.Sprint("reader", i+1), servers[i:i+1], func(ctx context.Context, c *Client) {
 				_ = get(ctx, c, i, history) // The history has the operations that have failed, too.
@@ -53,7 +53,7 @@ func TestStore(t *testing.T) {
 		for i := range 2 {
 			written, order := 0, slices.Concat(servers[i:], servers[:i])
 			addClient(r, world, fmt.Sprint("writer", i+1), order, func(ctx context.Context, c *Client) {
-				written++ // Each value is written once, so that a read names its write.
+				written++ // Each value is written once, so that a read identifies its write.
 				_ = put(ctx, c, len(servers)+i, history, fmt.Sprint(i, "-", written))
 			})
 		}
@@ -85,7 +85,7 @@ func TestStore(t *testing.T) {
 func serve(r *check.Run, env core.Env, config Config) {
 	endpoint, err := env.Listen("tcp", ":7000")
 	require.NoError(r, err)
-	// A simulated disk is never replaced, so an empty one belongs to a new server.
+	// A simulated disk is never replaced, so an empty disk belongs to a new server.
 	if err = Create(sim.DiskOf(env), config); err == nil || errors.Is(err, fs.ErrExist) {
 		err = Run(env, endpoint, sim.DiskOf(env), config)
 	}

@@ -2,7 +2,7 @@
 // register behaves like one variable as long as a majority is up. It is an example of how to drive a core that
 // does no I/O on a core.Env.
 //
-// [Replica] is the protocol alone: that of Attiya, Bar-Noy and Dolev (Sharing memory robustly in message-passing
+// [Replica] is the protocol alone, by Attiya, Bar-Noy and Dolev (Sharing memory robustly in message-passing
 // systems, J. ACM 42, 1995) with the two rounds of Lynch and Shvartsman for many writers. Each value has a
 // version: a counter, and the writer's name to break ties. A read asks a majority, takes the value with the
 // highest version, and stores it at a majority before it answers. A write asks a majority, and stores its value
@@ -12,7 +12,7 @@
 // [Server] drives it. Any driver of a Replica must follow these rules:
 //
 //  1. Only one task calls it: Read, Write and Step when something happened, Tick when time has passed.
-//     Input from other tasks waits for this one in a mailbox.
+//     Input from other tasks waits for that task in a mailbox.
 //  2. Take what Ready returns. Persist first: no message and no response may depend on state that a crash
 //     could lose.
 //  3. Send the messages. Any of them may be lost or duplicated, so no Send is worth waiting for.

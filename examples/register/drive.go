@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// tickEvery is the time between two ticks. A mailbox holds at most inputs items: further messages are dropped, as
-// the network may drop them, and further operations are refused.
+// tickEvery is the time between two ticks, and inputs is the capacity of a mailbox. When a mailbox is full, messages
+// are dropped, as the network may drop them, and operations are refused.
 const (
 	tickEvery = 50 * time.Millisecond
 	maxQueued = 256

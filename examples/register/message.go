@@ -11,7 +11,7 @@ import (
 // chose the same counter. No two writes have the same place.
 type Version struct {
 	Counter uint64
-	Writer  string // the replica that chose the place
+	Writer  string // the replica that chose the counter
 	Value   string
 }
 
@@ -60,15 +60,15 @@ func (k Kind) String() string {
 	return names[k]
 }
 
-// Round identifies one request to all replicas. An answer names its round, so it cannot count for another round
-// or for an earlier life of the replica.
+// Round identifies one request to all replicas. A response names its round, so it cannot count for another round, or
+// for a round from before a restart of the replica (an earlier life).
 type Round struct{ Life, Number uint64 }
 
 // Message is what replicas send to each other.
 type Message struct {
 	Kind    Kind
 	Round   Round
-	Version Version // of Have and Store
+	Version Version // set in Have and Store
 }
 
 // Fields describes the message to the codec.

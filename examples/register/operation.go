@@ -57,8 +57,8 @@ func (r *Replica) sendRequests(op *operation) {
 	}
 }
 
-// count records a response. Answers to a finished round or to an earlier life are ignored: they describe the state
-// before the request.
+// count records a response. Responses to a finished round or to a round from before a restart are ignored: they
+// describe the state before the request.
 func (r *Replica) count(from string, m Message) {
 	i := slices.IndexFunc(r.open, func(op *operation) bool { return op.round == m.Round })
 	if i < 0 || slices.Contains(r.open[i].answered, from) {
@@ -88,7 +88,7 @@ func (r *Replica) proceed(op *operation) {
 	if !op.reads {
 		op.newest = Version{Counter: op.newest.Counter + 1, Writer: r.name, Value: op.value}
 	}
-	r.keep(op.newest) // persisted before any message is sent, so that no later life reuses this version
+	r.keep(op.newest) // persisted before any message is sent, so that this version is not reused after a restart
 	r.begin(op, Store)
 	r.sendRequests(op)
 	r.proceed(op)

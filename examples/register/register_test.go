@@ -97,7 +97,7 @@ func (c recordingClient) read(server string) error {
 	c.env.Note(note("reads"))
 	value, err := c.Client.Read(c.env.Context(), core.Address(server+":2"))
 	if err != nil {
-		op.Refuse() // a read without an answer has no effect
+		op.Refuse() // a failed read has no effect
 		return err
 	}
 	op.Return(value)
@@ -119,7 +119,7 @@ func (c recordingClient) write(server string, value string) error {
 	return err
 }
 
-const operations = 16 // of each client
+const operations = 16 // per client
 
 // readsAndWrites has clients read and write through replicas while faults are injected.
 func readsAndWrites(faults sim.Faults) func(r *check.Run) {
@@ -182,8 +182,8 @@ func powerFails(w *sim.World, node *sim.Node, after time.Duration, risk uint32) 
 	w.After(after+50*time.Millisecond, "power is back at "+node.Name(), node.Restart)
 }
 
-// live makes a number of calls while there are faults, and then reads from every server that is up until it
-// answers.
+// live makes a number of calls while there are faults. Then it reads from every server that is up, and repeats each
+// read until the server responds.
 func (c recordingClient) live(r *check.Run, w *sim.World, servers []string) {
 	ctx, draw := c.env.Context(), c.env.Rand()
 	for i := range operations {

@@ -8,7 +8,7 @@ type Replica struct {
 	name    string
 	members []string // all replicas, including this one
 	state   State
-	rounds  uint64 // started in this life
+	rounds  uint64 // rounds started since the last restart
 	open    []*operation
 	ready   Ready
 }

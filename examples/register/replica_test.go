@@ -38,7 +38,7 @@ type envelope struct {
 
 func (h *harness) boot(name string) {
 	h.replicas[name] = register.NewReplica(name, h.names, h.disks[name])
-	h.operations[name] = map[uint64]*check.Operation{} // operations of the earlier life never get an answer
+	h.operations[name] = map[uint64]*check.Operation{} // operations from before the restart never get a response
 	h.perform(name)
 }
 
@@ -132,8 +132,8 @@ func TestReplicasAgreeOnEveryInterleaving(t *testing.T) {
 	})
 }
 
-// A message may be in transit for longer than a replica lives, so its answer may belong to a request of an
-// earlier life.
+// A message may stay in transit while a replica restarts, so a response may belong to a request from before the
+// restart, that is, from an earlier life of the replica.
 func TestAnswerToAnEarlierLifeDoesNotCount(t *testing.T) {
 	members := []string{"a", "b", "c"}
 	first := register.NewReplica("a", members, register.State{})
@@ -153,7 +153,7 @@ func TestAnswerToAnEarlierLifeDoesNotCount(t *testing.T) {
 	require.Equal(t, register.Store, second.Ready().Messages[0].Message.Kind)
 }
 
-// The network may duplicate an answer. It still counts as one replica's.
+// The network may duplicate a response. It must still count as one replica.
 func TestAnswerThatComesTwiceCountsOnce(t *testing.T) {
 	reader := register.NewReplica("a", []string{"a", "b", "c", "d", "e"}, register.State{})
 	reader.Advance()

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// charge takes the money for an order. It tries again if the database is away.
+// charge takes the money for an order. It tries again if the database is unreachable.
 func (s shop) charge(ctx context.Context, form url.Values) (_ string, err error) {
 	insert := "INSERT INTO charges (order_name, idempotency_key) VALUES ($1, $1) ON CONFLICT DO NOTHING"
 	if s.bug == "double-charge" {

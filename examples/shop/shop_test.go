@@ -57,7 +57,7 @@ func post(client int, path string) cluster.Request {
 	return cluster.HTTP("POST", fmt.Sprintf("http://app%d:8080/%s", 1+client%2, path), "")
 }
 
-// concurrently runs clients that each begin within a time.
+// concurrently runs count clients, each of which begins within the given time.
 func concurrently(count int, within time.Duration, client func(i int)) {
 	var all sync.WaitGroup
 	for i := range count {
@@ -131,7 +131,7 @@ func warehouse(t *testing.T, bug string) {
 	c.Calm()
 	queue := redis.NewClient(&redis.Options{Addr: cache.Address()})
 	defer queue.Close()
-	time.Sleep(time.Second) // requests whose clients have given up end
+	time.Sleep(time.Second) // lets requests finish whose clients have given up
 	stored := db.Query("SELECT name FROM orders")
 	c.Eventually("the warehouse hears of each order", 10*time.Second, func() error {
 		published, err := queue.LRange(t.Context(), "warehouse", 0, -1).Result()

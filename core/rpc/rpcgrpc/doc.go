@@ -3,7 +3,7 @@
 // It takes the place of grpc.Server and grpc.ClientConn in the functions that protoc generates:
 //
 //	pb.RegisterOrdersServer(rpcgrpc.Server{Node: node}, service)         // node is an *rpc.Node of the server
-//	client := pb.NewOrdersClient(rpcgrpc.Conn{Node: own, To: "server:80"}) // own is that of the client
+//	client := pb.NewOrdersClient(rpcgrpc.Conn{Node: own, To: "server:80"}) // own is the client's node
 //	order, err := client.Get(ctx, &pb.GetRequest{Id: 7})
 //
 // A call is one call of package rpc, so crashes, broken connections and slow links behave as for any other call, and
@@ -15,7 +15,7 @@
 //
 //   - There are no streams: their methods respond with Unimplemented.
 //   - There are no interceptors, call options, response headers or trailers.
-//   - Give calls a context of rpc.WithTimeout, since that of package context uses the machine's clock.
+//   - Give calls a context of rpc.WithTimeout, since context.WithTimeout uses the machine's clock.
 //   - A service must use the Env for time, locks and randomness, like all code in a World.
 //
 //simvet:outside it uses grpc's messages and none of its goroutines

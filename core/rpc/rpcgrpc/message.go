@@ -21,7 +21,7 @@ func (m *request) Fields(c *wire.Coder) {
 	c.Bytes(2, &m.Message)
 }
 
-// reply is its response: a message or a status.
+// reply is the response to a request: a message or a status.
 type reply struct {
 	Status  []byte // google.rpc.Status; empty if the call succeeded
 	Message []byte

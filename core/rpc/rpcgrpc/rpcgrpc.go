@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Server registers services at a node, which must not serve yet.
+// Server registers services at a node. Register them before the node starts to serve.
 type Server struct{ Node *rpc.Node }
 
 // RegisterService implements [grpc.ServiceRegistrar].
@@ -90,8 +90,8 @@ func statusOf(err error) *status.Status {
 
 // Conn is a client's connection to the services of a node. It may be used by any number of tasks of its own node.
 type Conn struct {
-	Node *rpc.Node    // the client's
-	To   core.Address // the server's
+	Node *rpc.Node    // the client's node
+	To   core.Address // the server's address
 }
 
 // Invoke implements [grpc.ClientConnInterface].

@@ -21,8 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// guarded is an ordinary implementation of a generated service. It answers who shows a token, and cannot judge
-// the service "remote".
+// guarded is an ordinary implementation of a generated service. It refuses calls without a token, and returns a
+// deadline error for the service "remote".
 type guarded struct {
 	grpc_health_v1.UnimplementedHealthServer
 }

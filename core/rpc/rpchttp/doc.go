@@ -2,7 +2,7 @@
 //
 // A node serves an [http.Handler], and another node's [http.Client] reaches it:
 //
-//	rpchttp.Serve(node, mux) // node is an *rpc.Node of the server, and own that of the client
+//	rpchttp.Serve(node, mux) // node is an *rpc.Node of the server, and own is the client's
 //	client := rpchttp.NewClient(env, rpchttp.Transport{Node: own}, time.Second)
 //	response, err := client.Get("http://server:80/orders/7")
 //

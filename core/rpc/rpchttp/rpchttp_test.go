@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// boot returns a node that serves the handler, and calls.
+// boot starts a node that can make calls, and that serves the handler unless it is nil.
 func boot(t require.TestingT, env core.Env, address string, handler http.Handler) *rpc.Node {
 	endpoint, err := env.Listen("tcp", address)
 	require.NoError(t, err)
@@ -63,7 +63,7 @@ func read(t require.TestingT, response *http.Response, err error) string {
 	return string(text)
 }
 
-// visit is what a client does at a new shop, in either world.
+// visit runs a client's requests against a new shop, on a simulated or a real network.
 func visit(t require.TestingT, own *rpc.Node, server string) {
 	client := http.Client{Transport: rpchttp.Transport{Node: own}}
 	response, err := client.Post("http://"+server+"/orders/tea?gift=1", "text/plain", strings.NewReader("Ada"))
@@ -105,7 +105,7 @@ func TestAClientAndAHandlerOverTCP(t *testing.T) {
 	visit(t, boot(t, node("client"), "127.0.0.1:0", nil), string(server.Addr()))
 }
 
-// Two orders at once may lose one: ordinary code and a World show it.
+// One of two concurrent orders may be lost. A World finds this race in ordinary net/http code.
 func TestARaceInAHandlerIsFound(t *testing.T) {
 	options := simtest.Options{Sometimes: []string{"an order was lost", "no order was lost"}}
 	simtest.CheckWith(t, options, func(r *check.Run) {

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// object is JSON.
+// object is a JSON object.
 type object = map[string]any
 
 // docker is a client of the simulated engine.
@@ -61,7 +61,7 @@ func decode[T any](t *testing.T, data []byte) (value T) {
 	return value
 }
 
-// container is the path of one in the API.
+// container is a container of the simulated engine, with its path in the API.
 type container struct {
 	docker
 	path string

@@ -42,7 +42,7 @@ type schema struct {
 	Nullable             *bool     `yaml:"x-nullable"`
 }
 
-// readDescription reads that of a version of the API from Docker's own module, in the module cache.
+// readDescription reads the description of an API version from Docker's own module, in the module cache.
 func readDescription(t *testing.T, version string) (d description) {
 	function := runtime.FuncForPC(reflect.ValueOf(stdcopy.StdCopy).Pointer())
 	source, _ := function.FileLine(function.Entry())
@@ -52,7 +52,7 @@ func readDescription(t *testing.T, version string) (d description) {
 	return d
 }
 
-// violations lists how a value differs from a schema. Unlike in JSON Schema, a property that it lacks is a violation.
+// violations lists how a value differs from a schema. Unlike in JSON Schema, an undeclared property is a violation.
 func (d description) violations(at string, s *schema, value any) (all []string) {
 	if s.Ref != "" {
 		return d.violations(at, d.Definitions[strings.TrimPrefix(s.Ref, "#/definitions/")], value)
@@ -118,7 +118,7 @@ func (d description) objectViolations(at string, s *schema, value object) (all [
 	return all
 }
 
-// operation returns the path of the description that a request has, or nothing.
+// operation returns the path in the description that matches a request, or "".
 func (d description) operation(method, path string) (found string) {
 	for pattern, methods := range d.Paths {
 		_, has := methods[strings.ToLower(method)]

@@ -21,7 +21,7 @@ type anomaly struct {
 	name         string
 	levels       int      // how many isolation levels allow the anomaly, from the weakest
 	transactions []string // Each has statements that end in semicolons.
-	// shows gets the values that each transaction has read, which end in "!" if it has failed, and last those of t.
+	// shows reports the anomaly from seen: each transaction's reads ("!" at the end if it failed), then t's values.
 	shows func(seen []string) bool
 }
 
@@ -111,7 +111,7 @@ func race(t *testing.T, conns []*sql.Conn, level string, transactions []string) 
 	return append(seen, values(t, conns[0], "SELECT v FROM t ORDER BY k"))
 }
 
-// values returns those of a result with one column as one text, or "!" if the statement fails.
+// values returns the values of a one-column result as one string, or "!" if the statement fails.
 func values(t *testing.T, conn *sql.Conn, statement string) (all string) {
 	rows, err := conn.QueryContext(t.Context(), statement)
 	if err != nil {

@@ -69,7 +69,7 @@ func TestSettingsLoginsAndTime(t *testing.T) {
 	requireRows(t, db, fmt.Sprintf("SELECT unix_timestamp() - %d BETWEEN 0 AND 20", time.Now().Unix()), "[[1]]")
 }
 
-// Each file has what its tool allows and a plain split at semicolons gets wrong.
+// Each migration file has syntax that its tool allows, and that a plain split at semicolons gets wrong.
 func TestMigrationsRunAsTheirToolsRunThem(t *testing.T) {
 	options := []cluster.DatabaseOption{cluster.SQL("CREATE TABLE log (id int AUTO_INCREMENT PRIMARY KEY, text text)")}
 	for _, pattern := range []string{"goose/*", "migrate/*", "dbmate/*", "flyway/*", "dump.sql"} {

@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// tap passes the traffic of a connection to what reports and faults use.
+// tap passes the traffic of a connection to the protocol decoder that reports and faults use.
 type tap struct {
 	net.Conn
 	log          dbwire.Log
@@ -43,7 +43,7 @@ func (c *tap) Read(data []byte) (int, error) {
 	return n, err
 }
 
-// take returns a line for each new transaction. It has only the number of an error.
+// take returns a line for each new transaction. An error is shown only by its number.
 func (c *tap) take() (lines string) {
 	for _, tx := range c.log.Transactions {
 		lines += fmt.Sprint(tx.Committed, " ", tx.Isolation)
@@ -138,7 +138,7 @@ true serializable | DELETE FROM t WHERE id > 1 → DELETE 2 | CREATE TABLE u (id
 	}
 }
 
-// columns has the type of each, and a function that draws a value as SQL.
+// columns has the type of each column, and a function that draws a value as SQL.
 var columns = []struct {
 	kind string
 	draw func() string

@@ -23,7 +23,7 @@ type anomaly struct {
 	name         string
 	levels       int      // how many of the weakest levels allow it
 	transactions []string // statements, separated by semicolons
-	// shows gets the values that each transaction has read, which end in "!" if it has failed, and last those of t.
+	// shows reports the anomaly from seen: each transaction's reads ("!" at the end if it failed), then t's values.
 	shows func(seen []string) bool
 }
 
@@ -98,7 +98,7 @@ func race(t *testing.T, conns []*pgx.Conn, level string, transactions []string) 
 	return append(seen, values(t, conns[0], "SELECT v FROM t ORDER BY k"))
 }
 
-// values returns those of a statement's result as one text, or "!" if it fails.
+// values returns the values of a statement's result as one string, or "!" if it fails.
 func values(t *testing.T, conn *pgx.Conn, sql string) string {
 	results, err := conn.PgConn().Exec(t.Context(), sql).ReadAll()
 	if err != nil {

@@ -33,7 +33,7 @@ func exec(t *testing.T, conn *pgx.Conn, sql, wantError string) {
 	}
 }
 
-// takes fails the test unless do takes a time, and a little more for the network.
+// takes fails the test unless do takes the time want, plus a little for the network.
 func takes(t *testing.T, want time.Duration, do func()) {
 	t.Helper()
 	began := time.Now()

@@ -36,7 +36,7 @@ const (
 	Pause     Action = "pause"     // suspends a node's process, while time passes
 	Resume    Action = "resume"
 	Signal    Action = "signal"    // sends Signal to a node's process
-	SetClock  Action = "set clock" // sets a node's clock ahead of the right time by By
+	SetClock  Action = "set clock" // sets a node's clock ahead of the true time by the duration By
 	Output    Action = "output"    // asks what a node's process has printed
 	Wait      Action = "wait"      // waits for the end of a node's process
 	Partition Action = "partition" // cuts all links between Nodes and the other nodes
@@ -65,7 +65,7 @@ const (
 	ReadFile   Action = "read file"  // reads the file Disk.Name of a node
 	WriteFile  Action = "write file" // writes Disk.Data to the file Disk.Name of a node
 
-	// DisturbWorkload is Disturb for a ready workload, in which cuts, slow links and pauses also hit single replies.
+	// DisturbWorkload is Disturb for a ready-made workload. Cuts, slow links and pauses then also hit single replies.
 	DisturbWorkload Action = "disturb workload"
 	// DisturbStart lets the run decide whether DisturbWorkload takes effect now, before the first request of the
 	// workload. Reply.Absent means that it does not.
@@ -74,7 +74,7 @@ const (
 	IsBaseline Action = "is baseline"
 	// HasDiskErrors asks whether a fault has made an operation of any disk fail. Reply.Absent means no.
 	HasDiskErrors Action = "has disk errors"
-	// LimitFaults lets the next disturbance have only Number faulty nodes at a time. Each recovers for the time By.
+	// LimitFaults limits the next Disturb to Number faulty nodes at a time. Each node gets the time By to recover.
 	LimitFaults Action = "limit faults"
 	// DrawLength lets the run decide how long the next workload lasts, from Min to Max. Reply.Delayed has the result.
 	// The faults are spread over that time, and begin shortly after a Beat.
@@ -82,8 +82,8 @@ const (
 	// EndShortWorkload reports that a workload has passed although DrawLength has shortened it. The rest of the test
 	// may wrongly assume that the full time Max has gone by.
 	EndShortWorkload Action = "end short workload"
-	// NextAction waits until the run draws an action of the operator, for one of Nodes. Args has the error of the
-	// previous one, if that has failed. Reply.Output is its name, and Reply.Absent means that the faults have ended.
+	// NextAction waits until the run draws an operator's action for one of Nodes. Args has the error of the previous
+	// action, if that has failed. Reply.Output is the action's name, and Reply.Absent means that the faults have ended.
 	NextAction Action = "next action"
 )
 
@@ -180,8 +180,9 @@ type Reply struct {
 // TestVariable is set in the environment of a test that has a cluster.
 const TestVariable = "WINDTUNNEL_CLUSTER"
 
-// SecondModelVariable is set in the environment of a test that replays a failure of the first or second model of the
-// machine. Its checks must then make exactly the requests that they made when the failure was recorded.
+// SecondModelVariable is set in the environment of a test that replays a failure from the first or second version of
+// the simulated machine (see overlay.Run.SecondModel). Its checks must then make exactly the requests that they made
+// when the failure was recorded.
 const SecondModelVariable = "WINDTUNNEL_SECOND_MODEL"
 
 // SingleCheckVariable is set in the environment of a test that replays a failure without the feature "recovery-checks".
@@ -203,8 +204,8 @@ func (r Request) Variable() string {
 	return functionVariable + "=" + string(text)
 }
 
-// AssignedFunction returns the request whose function this process is to run, if there is one. It removes the variable,
-// which is not for processes that this one starts.
+// AssignedFunction returns the request whose function this process is to run, if there is one. It removes the
+// environment variable, so that child processes do not inherit it.
 func AssignedFunction() (r Request, ok bool) {
 	text, ok := os.LookupEnv(functionVariable)
 	if !ok {

@@ -29,16 +29,16 @@ const (
 // Guest says how a guest starts.
 type Guest struct {
 	Kind       GuestKind   `json:"kind,omitempty"`
-	Settings   []string    `json:"settings,omitempty"` // of PostgreSQL or MySQL: name=value
+	Settings   []string    `json:"settings,omitempty"` // settings of PostgreSQL or MySQL: name=value
 	Migrations []Migration `json:"migrations,omitempty"`
 	Primary    string      `json:"primary,omitempty"` // the node that it replicates, or that a Sentinel monitors
 	Config     string      `json:"config,omitempty"`  // the configuration file of Redis
-	// Function identifies a function of the test that follows the migrations. If Reply.Absent is set, the run exists
-	// only for that: the test calls the function, and asks for a Snapshot.
+	// Function identifies a function of the test that runs after the migrations. If Reply.Absent is set, the run exists
+	// only to prepare the database: the test calls the function, and asks for a Snapshot.
 	Function string `json:"function,omitempty"`
 }
 
-// Migration is a pattern for files with SQL, or else SQL itself.
+// Migration is either a pattern for files with SQL, or the SQL itself.
 type Migration struct {
 	Files string `json:"files,omitempty"`
 	SQL   string `json:"sql,omitempty"`

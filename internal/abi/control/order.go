@@ -4,7 +4,7 @@ import "time"
 
 // The actions by which the driver of windtunnel races lets the host order the statements of a service.
 const (
-	SetCatalog Action = "set catalog" // Request.Catalog, once for each start of the service
+	SetCatalog Action = "set catalog" // sends Request.Catalog, once for each start of the service
 	BeginGroup Action = "begin group" // Reply.Absent means that the cluster ends before the group with Request.Number.
 	BeginOrder Action = "begin order" // Reply.Absent means that the group gets no further order in this cluster.
 	AwaitTurn  Action = "await turn"  // The reply comes when the request with Request.Number is to be sent.
@@ -27,11 +27,11 @@ type Catalog struct {
 	Definitions []Definition
 }
 
-// Definition says what else a statement touches if it uses a name in some way.
+// Definition says which further tables a statement touches if it uses Name in the way that Use describes.
 type Definition struct {
 	Name   string
 	Use    Use
-	Source string // SQL, of which only the words count
+	Source string // SQL that is only scanned for names, not parsed
 }
 
 // Use says when a Definition applies.
@@ -40,10 +40,10 @@ type Use string
 // The uses.
 const (
 	IsTable  Use = "table"  // The name has rows of its own.
-	IsView   Use = "view"   // What is done to the name is done to the tables of the source.
-	OnUse    Use = "use"    // a function or a policy
-	OnWrite  Use = "write"  // a trigger, a default, or the check of a foreign key
-	OnUpdate Use = "update" // the action of a foreign key
+	IsView   Use = "view"   // Reading or writing the name reads or writes the tables in Source.
+	OnUse    Use = "use"    // applies to any use of the name: a function or a policy
+	OnWrite  Use = "write"  // applies to writes: a trigger, a default, or the check of a foreign key
+	OnUpdate Use = "update" // applies to updates: the action of a foreign key
 	OnDelete Use = "delete"
 	Refers   Use = "refers" // the check of a foreign key that does not wait for updates of plain columns
 
@@ -57,7 +57,7 @@ const (
 type Order struct {
 	Slept    time.Duration // for how long replies were held because another request was sleeping
 	Conflict bool          // see EndSlowReplies
-	Settles  bool          // the data must be at rest before it is read
+	Settles  bool          // the driver must wait until the data stops changing before it reads it
 	// Skipped has the tables in which SKIP LOCKED may have skipped a row since the requests began.
 	Skipped []string
 }
@@ -74,5 +74,5 @@ type Judgement struct {
 	Random []string
 }
 
-// Throttled reports whether the order is unchecked only because a limiter has kept its requests apart.
+// Throttled reports whether the order is unchecked only because the service has limited its concurrent requests.
 func (j Judgement) Throttled() bool { return j.Equal && j.Unchecked && j.Unjudged == "" }

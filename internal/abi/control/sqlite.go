@@ -4,12 +4,13 @@ package control
 // file. Its Start request has the path in Request.Args, and the service's node in Request.Nodes.
 const SQLite GuestKind = "sqlite"
 
-// SQLitePort is the port of that node, and of localhost, to which a service announces its statements.
+// SQLitePort is the port, on the placeholder node and on localhost, to which a service announces its statements.
 const SQLitePort = 1
 
-// The actions on that node. Reply.Absent means that the file cannot be changed now, because the service uses it.
+// The actions on the placeholder node. Reply.Absent means that the file cannot be changed now, because the service uses
+// it.
 const (
-	// ReadSQLite has a sqlite.Content as JSON in Reply.Output. That lacks the rows of the tables in Request.Args, and
+	// ReadSQLite returns a sqlite.Content as JSON in Reply.Output. It omits the rows of the tables in Request.Args, and
 	// of tables with more bytes than Request.Number.
 	ReadSQLite    Action = "read sqlite"
 	SaveSQLite    Action = "save sqlite"    // Reply.Code is the Request.Number for RestoreSQLite.

@@ -1,9 +1,9 @@
-// Package handshake lets the command and the library find out whether they fit. A module requires one version of the
-// packages sim/cluster and sim/ops, and another version of the command may search its tests.
+// Package handshake lets the command and the library find out whether they are compatible. A module requires one
+// version of the packages sim/cluster and sim/ops, and another version of the command may search its tests.
 //
 // The library calls Announce, which refuses a command that is too old. The command calls Check, which refuses a library
-// that is too new. Neither adds a point to a run, so failure files keep their schedules. A library that is too old is
-// refused before the build, by package overlay.
+// that is too new. Neither adds a scheduling point to a run, so failure files keep their schedules. A library that is
+// too old is refused before the build, by package overlay.
 //
 //simvet:outside it talks to the process that has started this one
 package handshake

@@ -12,7 +12,7 @@ type Goroutine struct {
 	Parent int    // the goroutine that has started it; 0 for a timer
 	Bubble int    // the id of the goroutine's synctest bubble; 0 outside of any
 	State  string // such as "chan send"
-	File   string // of its innermost call
+	File   string // the file of its innermost call
 	Line   int
 	// Creator is the function that has started it, and Origin the place of that go statement.
 	Creator, Origin string

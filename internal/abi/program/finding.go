@@ -25,7 +25,7 @@ type Finding struct {
 	Test    string // the test or subtest that calls Check
 	Program string
 	Text    string        // the calls and their results, for readers
-	Took    time.Duration // from the program's first concurrent run to this one
+	Took    time.Duration // time from the program's first concurrent run to the failing run
 }
 
 // Details returns the text of the finding with advice, and with the command that repeats it.

@@ -10,9 +10,9 @@ type Role string
 
 // The roles of goroutines. RoleOf returns the role of a goroutine that makes concurrent calls.
 const (
-	First  Role = "first"  // makes a call before the others start
-	Then   Role = "then"   // makes a call when they have returned
-	Caller Role = "caller" // one of many that make the same call
+	First  Role = "first"  // makes a call before the concurrent goroutines start
+	Then   Role = "then"   // makes a call after the concurrent goroutines have returned
+	Caller Role = "caller" // one of many goroutines that make the same call
 )
 
 // RoleOf returns the role of the goroutine with a number, from 0, among those that make concurrent calls.

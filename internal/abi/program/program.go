@@ -1,6 +1,6 @@
 // Package program describes small concurrent programs that consist of calls of a type's operations.
 //
-// Package sim/ops makes such programs up and runs them; `windtunnel test` reduces those that fail. What they share is
+// Package sim/ops generates such programs and runs them; `windtunnel test` reduces those that fail. What they share is
 // here: the text of a program, which is part of a test's name, its simpler forms, and its sequential orders.
 //
 //	before:TryPut.1,Put.0;Put.1,Len;Close;after:Len
@@ -39,7 +39,7 @@ const MaxCrowdless = 3
 // Crowd reports whether many goroutines make the same call.
 func (p Program) Crowd() bool { return len(p.Beside) > MaxCrowdless }
 
-// Calls returns all calls: those before, those of each goroutine, those after.
+// Calls returns all calls: Before, then the calls of each goroutine, then After.
 func (p Program) Calls() []Call {
 	calls := slices.Clone(p.Before)
 	for _, list := range p.Beside {

@@ -54,7 +54,7 @@ func TestSimplerProgramsAreSmallerOrEarlierOrHaveSimplerArguments(t *testing.T) 
 	require.Contains(t, textsOf(p.Simpler()), "before:Len;Put;Close", "without a pair that has no effect together")
 }
 
-func TestOrdersKeepThatOfEachGoroutine(t *testing.T) {
+func TestOrdersKeepTheOrderOfEachGoroutinesCalls(t *testing.T) {
 	p, err := Parse("A,B;C")
 	require.NoError(t, err)
 	require.Equal(t, [][]int{{0, 0, 1}, {0, 1, 0}, {1, 0, 0}}, p.Orders())

@@ -2,8 +2,8 @@ package program
 
 import "slices"
 
-// Reduce simplifies a program as long as it fails. firstFailing plays some programs, and returns one that fails in the
-// same way, or "". No call can be removed from the result, unless firstFailing has given up.
+// Reduce simplifies a program as long as it fails. firstFailing runs the given programs, and returns the first that
+// fails in the same way, or "". No call can be removed from the result, unless firstFailing has given up.
 func (p Program) Reduce(firstFailing func(programs []string) string) Program {
 	for {
 		var texts []string
@@ -74,7 +74,7 @@ func (p Program) changeLists(change func([]Call) [][]Call, add func(Program)) {
 	}
 	for i := range p.Beside {
 		if p.Crowd() && i > 0 {
-			break // all goroutines of a crowd make the same call
+			break // in a crowd (see Crowd), all goroutines make the same call
 		}
 		for _, calls := range change(p.Beside[i]) {
 			q := p

@@ -31,7 +31,7 @@ func cutPackage(function string) (name string, ok bool) {
 }
 
 // WithoutInternals returns the output of a process with shorter stacks: without the functions that make the calls of
-// programs. It knows the stacks of the runtime and those of the race detector.
+// programs. It knows the stack formats of the runtime and of the race detector.
 func WithoutInternals(output string) string {
 	var b strings.Builder
 	reflected := "" // frames of package reflect, dropped if an internal function has called them

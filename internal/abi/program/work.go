@@ -13,7 +13,7 @@ import (
 
 // Work says which programs a test process runs. The parent process passes it in the environment.
 type Work struct {
-	Test string `json:",omitempty"` // the name of the test that plays; empty for all
+	Test string `json:",omitempty"` // the name of the test that runs the programs; empty for all
 
 	// Seeded reports that the process runs under the seeded scheduler of `windtunnel test`. The pattern of -run may
 	// then name a program.
@@ -38,7 +38,7 @@ type Work struct {
 	Runs  int           `json:",omitempty"`
 	Each  time.Duration `json:",omitempty"`
 	For   time.Duration `json:",omitempty"`
-	Only  Kind          `json:",omitempty"` // findings of other kinds are passed over
+	Only  Kind          `json:",omitempty"` // findings of other kinds are ignored
 
 	// Specify asks for the Specification of the first of Programs instead of concurrent runs.
 	Specify bool `json:",omitempty"`
@@ -49,8 +49,8 @@ type Specification struct {
 	File       string // the file that calls Check
 	Line       int    // a line of that call
 	Operations []string
-	// Possible has, for each sequential order, the results of each call: nil if it never
-	// returns, and none if it is not made.
+	// Possible has, for each sequential order, the results of each call: nil if the call never returns, and an empty
+	// list if it is not made.
 	Possible [][][]string
 	Varies   []bool        // the calls whose results differ between equal sequential runs
 	Left     int           // the most goroutines that a sequential run leaves behind
@@ -106,11 +106,11 @@ const (
 	DoneWord       = "done"
 )
 
-// Begun is a program that a process has begun to play.
+// Begun is a program that a process has begun to run.
 type Begun struct {
 	Test    string
 	Program string
-	Calls   string // for readers
+	Calls   string // the program's calls in readable form
 }
 
 // Reporter writes reports. Each is one write, so that a crash leaves whole lines.
@@ -150,7 +150,7 @@ var reportLine = regexp.MustCompile(`\n` + reportPrefix + `.*\n`)
 // WithoutReports returns the output of a process without its reports.
 func WithoutReports(output []byte) []byte { return reportLine.ReplaceAll(output, nil) }
 
-// LastBegun returns the program that a process was playing when its output ended, if there is one.
+// LastBegun returns the program that a process was running when its output ended, if there is one.
 func LastBegun(output []byte) (b Begun, ok bool) {
 	_, err := ReadReports(output, func(word string, value []byte) error {
 		switch word {

@@ -10,7 +10,7 @@ import (
 // involved is the kind of entry whose text is an Operation, as JSON.
 const involved Kind = Held + 48
 
-// Operation is a request of a workload that has a part in its failure.
+// Operation is a request of a workload that is involved in the workload's failure.
 type Operation struct {
 	Name, Server string        // "write 7", "b"
 	Began, Ended time.Duration // since the run began

@@ -27,7 +27,8 @@ const (
 	Panic       Kind = shm.EntryPanic       // a panic that ends the process; its stack has the runtime's frames, too
 	NeedsLinux  Kind = shm.EntryNeedsLinux  // the portable overlay has ended the process; the text says why
 
-	// The guard of files writes these entries. Their name is an absolute path with slashes; see shm.View.
+	// The overlay's guard, which checks changes of files, writes these entries. Their name is an absolute path with
+	// slashes; see shm.View.
 
 	Changed Kind = shm.EntryChanged // the run was about to change the path in its copy of the repository
 	Refused Kind = shm.EntryRefused // the process has ended instead of changing the path, which is empty if unknown
@@ -38,10 +39,10 @@ const (
 	Store        Kind = shm.EntryStore        // the text is a control.StoreFailure
 	Program      Kind = shm.EntryProgram      // the text is a report of a program.Reporter
 
-	// Held says that the check of a cluster with this name has held; the text is the name of its method. The patched
-	// packages do not know this kind, so its number is far from theirs.
+	// Held says that the cluster check with this name has passed; the text is the name of its method. The patched
+	// packages do not know this kind, so its number is far from the numbers of their kinds.
 	Held Kind = 1 << 16
-	// Mark ends a period of a journey, whose name it has. The text is a journey.Mark.
+	// Mark ends a period of a journey. Its name is the journey's name, and its text is a journey.Mark.
 	Mark Kind = Held + 1
 	// Throttled says that a service has let in at most one of the concurrent requests, so that nothing was checked.
 	Throttled Kind = Held + 16
@@ -49,11 +50,11 @@ const (
 	Verdict Kind = Held + 17
 	// Resumed says that the database of a journey continues after a pause, during which two requests have waited.
 	Resumed Kind = Held + 18
-	// Uncompared has the name of a stand-in whose calls could not all be read.
+	// Uncompared has the name of a stand-in (a mock of an external service) whose calls could not all be read.
 	Uncompared Kind = Held + 19
 	// Compared has the name of a stand-in that has had a call with an effect.
 	Compared Kind = Held + 32
-	// Counted has the name of a state of a group. The search counts the runs that reach the state.
+	// Counted has as its name an outcome of a group of requests. The search counts the runs with that outcome.
 	Counted Kind = Held + 33
 	// Unreusable says that a cluster ends because its data cannot be restored, or a serial run is not available.
 	Unreusable Kind = Held + 34
@@ -91,13 +92,13 @@ type Entry struct {
 	At         time.Duration // At is the virtual time since the run began.
 	Goroutine  uint64
 	Name, Text string
-	Stack      []Frame // Failed, Skipped, Exit, Recovered, Panic and Refused have one, the innermost frame first.
+	Stack      []Frame // set for Failed, Skipped, Exit, Recovered, Panic and Refused; innermost frame first
 }
 
 // Frame is a line of a stack.
 type Frame struct {
 	Function string
-	File     string // with the separators of this system
+	File     string // with the path separators of this system
 	Line     int
 }
 

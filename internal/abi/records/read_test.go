@@ -37,7 +37,7 @@ func TestEntriesThatAreCutOffAreAnError(t *testing.T) {
 	}
 }
 
-func TestCrashesAreToldFromExits(t *testing.T) {
+func TestCrashesAreDistinguishedFromExits(t *testing.T) {
 	require.False(t, Log{Entries: []Entry{{Kind: Exit}}}.Crashed())
 	require.False(t, Log{Dump: "SIGQUIT: quit\n"}.Crashed(), "the host has sent it")
 	require.True(t, Log{Dump: "panic: SIGQUIT: quit\n"}.Crashed())

@@ -6,7 +6,7 @@ const DiskVariable = "WINDTUNNEL_DISK"
 // DiskMagic is "windtun" and the version of Disk.
 const DiskMagic = 0x77696e6474756e66
 
-// ProgramFolder is where a program that has a disk finds its own binary.
+// ProgramFolder is the folder in which a program on a simulated disk finds its own binary.
 const ProgramFolder = "/opt/bin"
 
 // MaxRecordBytes is the room for records. When it is used up, the process waits until the host has read them.
@@ -52,7 +52,7 @@ type DiskSettings struct {
 	Slow     uint64 // ns that each read, write and sync takes
 	SyncTime uint64 // ns that a sync takes in addition
 	RootLen  uint64
-	Root     [1024]byte // the folder that the program takes for its root
+	Root     [1024]byte // the folder that the program sees as its root
 }
 
 // DiskStatus is what the process writes.
@@ -66,7 +66,7 @@ type DiskStatus struct {
 	Pid        uint64 // the number that the kernel has for the latest process
 	Used       uint64 // bytes of records
 	Watched    uint64 // 1: the process uses inotify, so the files that it changes have real times
-	Place      Point  // the latest operation, if it is described, or the one at which the power has failed
+	Place      Point  // the latest operation, if Describe is set, or the operation at which the power failed
 }
 
 // Record is the head of one change of a disk. Two names, a stack and data follow it.
@@ -75,10 +75,10 @@ type Record struct {
 	Kind   uint64
 	Number uint64 // the number of the operation
 	Time   uint64 // ns since 1970, by the program's clock
-	File   uint64 // an inode, as are the next two
+	File   uint64 // an inode number, as are Folder and Target
 	Folder uint64 // the folder that has the first name
 	Target uint64 // the folder that has the second name
-	Offset uint64 // in the file
+	Offset uint64 // position in the file
 	Length uint64 // bytes that have changed, or the size of the file
 	Mode   uint64 // type and permissions of the file, or flags
 	Open   uint64 // a descriptor through which the process may have the file open; 0: none
@@ -91,7 +91,7 @@ const (
 	Written          = iota + 1 // the data was written at Offset
 	Changed                     // Length bytes at Offset have changed; the host reads them from the file
 	Resized                     // the file now has Length bytes
-	Opened                      // the file has the first name, and is new if that was free; data is a link's target
+	Opened                      // the file was opened or created under the first name; data is a link's target
 	Linked                      // the file has one more name
 	Renamed                     // the first name has become the second; Mode has the flags of renameat2
 	Removed                     // the first name was removed
@@ -100,7 +100,7 @@ const (
 	AllSynced                   // like Synced, but for all files
 	AttributeSet                // the extended attribute with the first name has the data as its value
 	AttributeRemoved            // the extended attribute with the first name was removed
-	Borrowed                    // the host copies the file of the machine whose path is the first name
+	Borrowed                    // the host copies the real machine's file whose path is the first name
 )
 
 // The modes of a record of a sync.

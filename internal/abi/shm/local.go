@@ -12,7 +12,8 @@ type Local struct {
 	Count      uint64 // the number of Servers in use; 0: this is an ordinary node
 	Servers    [MaxLocalServers]LocalServer
 	NoChildren uint64 // 1: the test may start no process, which would find a real server on one of the ports
-	Docker     uint64 // 1: one of the servers is Docker. The host then adds and removes others between two windows
+	// Docker is 1 if one of the servers is Docker. The host then adds and removes servers between two time windows.
+	Docker uint64
 
 	// Began and Ended are written by the test: when the top-level test began, and when it ended with its cleanups.
 	Began, Ended uint64
@@ -21,7 +22,7 @@ type Local struct {
 // LocalServer is a node that a test reaches on a port of localhost.
 type LocalServer struct {
 	LocalPort     uint64
-	Address, Port uint64 // of the node
+	Address, Port uint64 // where the node listens
 	DialTime      int64  // ns that a new connection takes, besides the latency
 	Dialed        uint64 // from the test: 1 once it has dialed; the host then starts the server
 }

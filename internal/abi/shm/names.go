@@ -3,18 +3,18 @@ package shm
 // The limits of Names.
 const (
 	MaxNameRecords = 1024
-	MaxAddresses   = 16 // of one name, without those of Resolver.Dead
+	MaxAddresses   = 16 // per name, not counting the addresses of Resolver.Dead
 	MaxDead        = 4
 )
 
 // DeadAddresses is the first of 256 addresses at which nothing responds. AddressOf returns none of them.
 const DeadAddresses = 10 << 24
 
-// Resolver says how the look-ups of a node go.
+// Resolver says how the name lookups of a node behave.
 type Resolver struct {
 	Delay int64 // in ns
 	Fails bool
-	Dead  int // the number of dead addresses that precede the others
+	Dead  int // the number of dead addresses that precede the real addresses
 }
 
 // NameRecord is one address of a name.

@@ -22,7 +22,7 @@ type Node struct {
 	Skew     int64  // ns by which its wall clock is wrong
 	Stuck    uint64 // 1: nothing will ever happen in the cluster
 	Received uint64 // bytes of frames that arrive before Until
-	Sent     uint64 // from the node: bytes of frames for others
+	Sent     uint64 // from the node: bytes of frames for other nodes
 	Debugger uint64 // the process waits at its start for a debugger that descends from this process id; 0: no wait
 	NameLen  uint64
 	Name     [MaxName + 1]byte // the host name
@@ -66,15 +66,15 @@ const (
 	// These are for the host, and reach no node.
 	FrameTimeouts // its data are the Timeouts of the sender's socket
 	FrameUnread   // Port is 1 if the sender's socket has data that its program has not read, and 0 if no longer
-	// FrameCallers precedes each FrameData of a client whose FrameAccepted had the Port 1. It has a line for each
+	// FrameCallers precedes each FrameData of a client whose FrameAccepted had Port set to 1. It has a line for each
 	// function on the writer's stack, innermost first: the line number, a space and the file.
 	FrameCallers
 
 	// FramePause comes from the host. With Port 1, the goroutine that next reads data waits until a FramePause with
 	// Port 0 arrives.
 	FramePause
-	// FrameHeld tells the host that a goroutine waits for the Hold at the position Port. It has a line for each line
-	// of the place: its number, its function and its file, separated by tabs.
+	// FrameHeld tells the host that a goroutine is held by the Hold whose index in Places.Holds is Port. Its data has a
+	// line for each source line of the Place: number, function and file, separated by tabs.
 	FrameHeld
 )
 
@@ -96,8 +96,8 @@ type Timeouts struct {
 // HostName is the name under which a test reaches the host, to start nodes and inject faults.
 const HostName = "cluster.windtunnel"
 
-// IsNodeName reports whether a node can have a name, in upper or lower case. One with dots must end in a domain that
-// the internet does not have: a node resolves every such name, and must not take other machines for nodes.
+// IsNodeName reports whether name, in upper or lower case, is valid for a node. A name with dots must end in a domain
+// that the internet does not have: a node resolves every valid name, and must not mistake real machines for nodes.
 func IsNodeName(name string) bool {
 	letters, dots := false, false
 	for i := range len(name) {

@@ -11,7 +11,8 @@ const (
 // its first delay, and the last ones.
 type Operations struct {
 	OperationCounts
-	// Early is a ring that gets the entries until half a ring after the first delay. Late is a ring for the others.
+	// Early is a ring buffer that gets the entries until half its size after the first delay. Late is a ring buffer for
+	// all later entries.
 	Early, Late [MaxOperations]Operation
 	// Stacks has each distinct stack once, in the format of Point.Text and followed by a zero byte.
 	Stacks [MaxStacks]byte
@@ -36,7 +37,7 @@ type Operation struct {
 	// Case is what a select statement has chosen: n for its n-th send, -n for its n-th receive, and 0 for its default.
 	Case    int32
 	At      uint64             // ns of virtual time
-	Objects [MaxObjects]uint64 // The addresses of its lock, atomic or channels. Unused ones are 0.
+	Objects [MaxObjects]uint64 // The addresses of its lock, atomic or channels. Unused elements are 0.
 }
 
 // Action says what a goroutine does in an Operation.

@@ -5,7 +5,7 @@ const (
 	MaxPlaces    = 4096 // Further places of a process are neither counted nor held.
 	MaxHolds     = 512
 	MaxPlaceFile = 64   // bytes
-	MinHoldTime  = 20e6 // ns; a held goroutine looks this often whether it may continue
+	MinHoldTime  = 20e6 // ns; a held goroutine checks this often whether it may continue
 )
 
 // Places counts how often the goroutines of a node pass each place, and says where one of them is held. A place is a
@@ -21,7 +21,7 @@ type Places struct {
 	All     [MaxPlaces]Place
 }
 
-// A Hold waits for a goroutine at the places within some lines.
+// A Hold stops a goroutine that passes a place within the given source lines.
 type Hold struct {
 	Spans  [2]Span // for the two lines of a place; PlaceFile names their files
 	From   uint64  // when the hold becomes active, in ns since 1970; the largest number: the hold is over

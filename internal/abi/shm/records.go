@@ -16,7 +16,7 @@ type Records struct {
 	Completed  uint64 // the number of tests without subtests that have run to their end, and have not been skipped
 	Uses       Uses
 
-	// Entries has an Entry after another, each followed by its name, its text and its stack.
+	// Entries is a sequence of Entry values, each followed by its name, its text and its stack.
 	Entries [MaxEntries]byte
 	// Dump is what the runtime itself has printed about a panic, a fatal error or a fatal signal.
 	Dump [MaxDump]byte
@@ -37,7 +37,7 @@ const (
 	UsesParallel                         // two or more subtests have called Parallel
 	UsesStartGoroutines                  // it has started a goroutine before its first test
 	UsesParallelTest                     // a top-level test has called Parallel
-	UsesUnlistedFiles                    // it may have changed files of its copy that no entry names
+	UsesUnlistedFiles                    // it may have changed files in its copy of the repository that no entry names
 )
 
 // Has reports whether the set has one of the members.

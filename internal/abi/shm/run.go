@@ -13,7 +13,7 @@ const (
 	MaxRank   = 255
 	MaxVisits = 1 << 17
 	MaxModule = 1024    // bytes of the folder of the module under test
-	MaxBlocks = 1 << 20 // of code whose coverage is measured
+	MaxBlocks = 1 << 20 // blocks of code whose coverage is measured
 )
 
 // NotSimulated begins a note about a feature that the simulation lacks. Other notes are about attempts to reach
@@ -28,15 +28,16 @@ const RunVariable = "WINDTUNNEL_RUN"
 
 // Environment variables for a process that is built with the portable overlay, but is not a simulated run.
 const (
-	GuardVariable = "WINDTUNNEL_GUARD" // With any value, the process reaches only its own sockets.
-	ZonesVariable = "WINDTUNNEL_ZONES" // The guard of files applies these Zones.
+	GuardVariable = "WINDTUNNEL_GUARD" // With any value, the process may connect only to its own sockets.
+	ZonesVariable = "WINDTUNNEL_ZONES" // The overlay allows changes of files only as these Zones say.
 	AbortVariable = "WINDTUNNEL_ABORT" // On Windows, the process ends after so many ns, as by SIGABRT.
 )
 
 // ExitNeedsLinux is the exit code of a process that the guard of the portable overlay has ended.
 const ExitNeedsLinux = 119
 
-// The guard of files ends a process with ExitRefused. Its last line of output is then RefusedLine and the path.
+// The overlay ends a process with ExitRefused if it tries to change a file that its Zones protect. Its last line of
+// output is then RefusedLine and the path.
 const (
 	ExitRefused = 118
 	RefusedLine = "windtunnel: refused to write: "
@@ -72,9 +73,9 @@ type Schedule struct {
 	DelaySeed uint64 // for drawing delays beyond Run.GivenDelays; 0: none are drawn
 	Every     uint64 // one in Every points has a delay; 0: none
 	Early     uint64 // the N-th point of a goroutine is also delayed with probability 1/(Early*N); 0: never
-	Ranked    uint64 // one in Ranked goroutines has a rank; 0: none
+	Ranked    uint64 // one in Ranked goroutines has a rank (a scheduling priority); 0: none
 	Deadline  uint64 // one in Deadline points with a pending timer is delayed until the timer fires, once; 0: none
-	Limit     uint64 // bytes that the program may use
+	Limit     uint64 // bytes of memory that the program may use
 	MaxSteps  uint64 // 0: no limit
 	MaxSpin   uint64 // ns of CPU time without a point, until the watchdog ends the process
 	Flags     uint64
@@ -90,8 +91,9 @@ type Schedule struct {
 	Targets    [MaxTargets]Target
 }
 
-// RefusedReturns is the number of stacks that a process records after a refusal by the firewall. One is not enough: the
-// write may be a child's, and other goroutines may return from their calls before the one that waits for the child.
+// RefusedReturns is the number of stacks that a process records after a refusal by the firewall. One stack is not
+// enough: the write may come from a child process, and other goroutines may return from their calls before the
+// goroutine that waits for the child.
 const RefusedReturns = 16
 
 // The flags of a Schedule.
@@ -139,10 +141,10 @@ type Results struct {
 
 	Collections uint64 // garbage collections during delays
 
-	// Sought has the first ports of localhost at which the program has looked for a server in vain, and then zeros. The
-	// Unix socket of Docker or PostgreSQL counts as its usual port.
+	// Sought has the first ports of localhost at which the program found no server, and then zeros. The Unix socket of
+	// Docker or PostgreSQL counts as its usual port.
 	Sought        [16]uint64
-	DockerCommand uint64 // 1: the program has tried to run the command docker, or one like it
+	DockerCommand uint64 // 1: the program has tried to run the command docker, or a similar command
 	UsesEthernet  uint64 // 1: a socket has had the address of eth0
 
 	Exhausted uint64 // 1: the test has used up its steps
@@ -159,7 +161,7 @@ type Delay struct {
 // The kinds of delays.
 const (
 	Yield        = 1     // until no other goroutine can run
-	MinStall     = 2     // also while timers fire, for up to MinStallTime
+	MinStall     = 2     // the shortest stall: the goroutine also waits while timers fire, for up to MinStallTime
 	Stalls       = 7     // the number of stalls; each is twice as long as the one before
 	MinStallTime = 78125 // ns; the longest stall is 5 ms
 	LongStalls   = 8     // further stalls that no seed draws, of up to 1.28 s
@@ -179,8 +181,8 @@ type Point struct {
 }
 
 // Visit is a point at which the module under test or one of its dependencies is on the stack, or the moment at which a
-// goroutine becomes runnable or is delayed until a timer fires. Of the other points, a run records the operations on
-// files, and on objects that a call of the module has used before.
+// goroutine becomes runnable or is delayed until a timer fires. Other points are recorded only if they operate on a
+// file, or on an object that a call of the module has used before.
 type Visit struct {
 	Goroutine, Point uint32
 	// Site is a hash of the two innermost lines of the module on the stack; 0: there is none. It depends neither on the
@@ -219,10 +221,10 @@ const (
 	Writes   Access = iota // locks, sends, selects, stores
 	Reads                  // loads, or takes a read lock
 	Releases               // unlocks
-	Signals                // closes a channel or counts a WaitGroup: that happens before whatever awaits it returns
+	Signals                // closes a channel or counts a WaitGroup, which happens before the matching Awaits returns
 	Awaits                 // receives, or waits for a WaitGroup
-	Wakes                  // no point: the goroutine is started or woken
-	Holds                  // no point: a delay of the kind Deadline begins
+	Wakes                  // not a scheduling point: the goroutine is started or woken
+	Holds                  // not a scheduling point: a delay of the kind Deadline begins
 )
 
 // BufferUse says what a Visit does with the buffer of a channel. For a select statement, it is what the case would do.

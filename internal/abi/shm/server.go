@@ -15,12 +15,13 @@ const NeighborSeparator = "+"
 // AllTests is the value of -test.run until Server.Selection replaces it.
 const AllTests = ""
 
-// Server is what runs need in order to share a start, which is all that a process does before its first test.
+// Server is the shared memory of a run server, which lets many runs share one start. The start is all that a process
+// does before its first test.
 type Server struct {
 	Enabled uint64 // 1: the process stops where its first test begins, and serves runs from there
 	// Marker is written to the standard output when the server is ready, and after each run.
 	Marker [16]byte
-	Pid    uint64 // of the run in progress, which leads a process group; 0: there is none
+	Pid    uint64 // the process of the run in progress, which leads a process group; 0: there is none
 	Status uint64 // the wait status of the latest run
 
 	// Variable is NAME=VALUE. When the first test begins, it replaces the environment variable of that name and length.

@@ -4,7 +4,7 @@ package shm
 // user's files.
 type View struct {
 	Folder    string // the working directory in a copy of the repository; empty without a copy
-	Temporary string // a TMPDIR that the caller makes and removes; empty if the run needs one of its own
+	Temporary string // a TMPDIR that the caller makes and removes; empty if the run needs its own
 	Zones     Zones
 }
 
@@ -19,14 +19,14 @@ type Zone byte
 
 // The zones of paths. A path that no zone contains is closed.
 const (
-	ZoneClosed    Zone = 'x' // The path is the user's.
+	ZoneClosed    Zone = 'x' // The path belongs to the user, and must not be changed.
 	ZoneTemporary Zone = 't' // The path is in the TMPDIR of the run.
 	ZoneShared    Zone = 's' // The path is in a folder for the temporary files or the caches of all programs.
 	ZoneCopy      Zone = 'c' // The path is in the run's private copy of the repository.
 	ZoneAround    Zone = 'a' // The path is beside a copy. There, links stand in for the neighbors of the repository.
-	ZoneStart     Zone = '.' // This is no zone: the path is the first working directory.
-	ZoneSource    Zone = 'o' // Neither is this: the path is the original of the copy, as the compiler has named it.
-	ZoneHome      Zone = 'h' // Nor is this: the path is the run's private home folder, which also has ZoneCopy.
+	ZoneStart     Zone = '.' // Not a real zone: the entry names the first working directory.
+	ZoneSource    Zone = 'o' // Not a real zone: the entry names the original repository, as the compiler saw it.
+	ZoneHome      Zone = 'h' // Not a real zone: the entry names the run's private home folder, which has ZoneCopy.
 )
 
 // Zones is a list of folders with their zones. Each entry has the zone, a clean path with slashes, and ZoneEnd.
@@ -56,8 +56,9 @@ func (z Zones) Folder(wanted Zone) string {
 	return ""
 }
 
-// Of returns the zone in which a change of a clean path takes place: that of the innermost folder with the path, and of
-// the first such entry. A folder that contains a closed one is closed itself, because it could be removed or moved.
+// Of returns the zone in which a change of a clean path takes place. That is the zone of the innermost folder that
+// contains the path; if the folder is listed twice, the first entry wins. A folder that contains a closed folder is
+// closed itself, because it could be removed or moved.
 func (z Zones) Of(path string) Zone {
 	found := ZoneClosed
 	for longest := 0; z != ""; {

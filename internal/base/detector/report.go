@@ -9,7 +9,7 @@ import (
 
 // Report is a data race.
 type Report struct {
-	Accesses [2]Access // the earlier one first
+	Accesses [2]Access // the earlier access first
 	text     string
 }
 

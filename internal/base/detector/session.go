@@ -12,12 +12,12 @@ import (
 	"unsafe"
 )
 
-// Session has the detector to itself. Its reports are not printed and fail no test, unless Forward is called. The whole
-// process runs on one core meanwhile; see emptyPools.
+// Session has exclusive use of the detector. Its reports are not printed and fail no test, unless Forward is called.
+// The whole process runs on one core meanwhile; see emptyPools.
 type Session struct {
 	running *thread  // the goroutine between Enter and Leave, or nil
 	log     *os.File // receives the reports
-	offset  int64    // in log, of the first report that is not read yet
+	offset  int64    // position in log of the first report that is not read yet
 	config  Config
 	before  options
 	cores   int // GOMAXPROCS before the session
@@ -125,7 +125,8 @@ func HideInternals() Visibility {
 	return Hide()
 }
 
-// Acquire is Edge.Acquire, unless the task was hidden already. So a check may query a type without gaining its order.
+// Acquire is Edge.Acquire, unless the task was hidden already. So a check, which runs hidden, may query a synchronizing
+// type without creating a happens-before edge.
 func (v Visibility) Acquire(e *Edge) {
 	if !v.isHidden {
 		e.Acquire()
@@ -155,11 +156,11 @@ func runningCaller() *thread {
 	return nil
 }
 
-// Edge is an order that production guarantees: what a task has done before Release happens before what a task does
-// after a later Acquire. It also works in hidden code.
+// Edge is a happens-before edge that production guarantees: what a task has done before Release happens before what a
+// task does after a later Acquire. It also works in hidden code.
 type Edge struct{ _ uint64 }
 
-// Release adds the past of the running task to the edge.
+// Release orders all that the running task has done so far before later calls of Acquire.
 func (e *Edge) Release() { e.announce(runtime.RaceReleaseMerge) }
 
 // Acquire orders the running task after the edge.

@@ -77,7 +77,7 @@ const callStackSize = 64 << 10
 
 var callStack [callStackSize]byte //nolint:unused // assembly uses it
 
-// call calls a function of the detector, on callStack. The caller holds turn.
+// call calls a function of the detector, on callStack. The caller holds the mutex turn.
 func call(function, a, b, c, d uintptr)
 
 // goroutine returns the caller's runtime.g.
@@ -152,7 +152,7 @@ func setOptions(o options) (before options) {
 	if !o.isUncounted {
 		t.onPrint = 0
 	}
-	procPin() // No other goroutine reports with half of the options.
+	procPin() // Keeps other goroutines from reporting while only some options are set.
 	c.suppressEqualStacks, c.haltOnError = o.suppressEqualStacks, o.haltOnError
 	call(t.setReportFile, uintptr(o.reportFile), 0, 0, 0)
 	call(t.setPrintCallback, t.onPrint, 0, 0, 0)

@@ -1,8 +1,8 @@
 // Package errno matches errors of the operating system by their Unix names, also on Windows.
 //
-// There, the constants of package syscall, such as ECONNRESET, are invented numbers that no call returns.
+// On Windows, the constants of package syscall, such as ECONNRESET, are invented numbers that no call returns.
 //
-// Not promised: the numbers of Windows for other errors than those of sockets, memory and full disks.
+// Only the Windows errors about sockets, memory and full disks are covered.
 //
 //simvet:outside it classifies the errors of real system calls
 package errno

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheNumbersOfWindowsCountOnlyThere(t *testing.T) {
+func TestWindowsErrorNumbersMatchOnlyOnWindows(t *testing.T) {
 	full := os.NewSyscallError("write", syscall.Errno(112))
 	require.True(t, isOn("windows", full, syscall.ENOSPC))
 	require.False(t, isOn("windows", full, syscall.ENOMEM))

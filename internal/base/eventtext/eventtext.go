@@ -14,7 +14,7 @@ const (
 	beforeDetails = ", "
 )
 
-// Link returns the lane of the link from one node to another.
+// Link returns the name of the trace lane for the link from one node to another.
 func Link(from, to string) string { return from + arrow + to }
 
 // ParseLink decodes the result of Link. For any other lane, from is that lane.
@@ -30,7 +30,7 @@ func ParseMessage(text string) (from, to string, ok bool) {
 	return from, to, ok
 }
 
-// WithSize returns the content of a message with its size, which is a detail.
+// WithSize appends the size of a message to its content, as a detail that WithoutDetails removes.
 func WithSize(content string, bytes int) string {
 	return content + beforeDetails + strconv.Itoa(bytes) + " bytes"
 }
@@ -95,7 +95,8 @@ func ParseFault(text string) (verb Verb, subject string) {
 	return Verb(word), subject
 }
 
-// IsPartition reports whether the text of a fault, or the subject of an episode, is one that Heal ends.
+// IsPartition reports whether the text of a fault, or the subject of an episode, describes a partition, which Heal
+// ends.
 func IsPartition(text string) bool { return strings.Contains(text, string(Partition)) }
 
 // Names returns the words of a fault's text that may be names of nodes.
@@ -116,7 +117,7 @@ const (
 // Clock is a change of a node's clocks.
 type Clock struct {
 	Sets   Setting
-	Offset time.Duration // from the true time, for WallOffset
+	Offset time.Duration // difference from the true time, for WallOffset
 	PPM    int64         // how much the clock is too fast, for the other settings
 }
 
@@ -170,11 +171,12 @@ func IsBelowWarning(line string) bool {
 	return strings.HasPrefix(line, "level=INFO") || strings.HasPrefix(line, "level=DEBUG")
 }
 
-// WrongResult is the explore.Failure.Kind of a check that has found a wrong state or history, and waits for nothing.
+// WrongResult is the explore.Failure.Kind of a check that has found a wrong state or history, as opposed to a check
+// that has waited in vain.
 const WrongResult = "wrong result"
 
-// UnreachedFaults is the entry of sim.Unchecked.Unreached for faults of which none has begun.
+// UnreachedFaults is the entry of sim.Unchecked.Unreached for a run in which none of the injected faults has begun.
 const UnreachedFaults = "the faults of World.Inject"
 
-// DiskLoses begins the log line that says what a power cut has taken from a disk. Reports show it among the faults.
+// DiskLoses begins the log line that says what a disk has lost in a power cut. Reports show it among the faults.
 const DiskLoses = "loses what was not synced: "

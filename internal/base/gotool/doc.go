@@ -2,7 +2,7 @@
 //
 //	Releases  the supported releases, whose syntax ParseFile reads
 //	Build     the flags that windtunnel passes to the go command
-//	Defaults  those that the user has in GOFLAGS
+//	Defaults  the flags that the user has in GOFLAGS
 //
 // It also runs the go command, and reads and writes its overlay files. It does not validate flags: the go command does.
 //

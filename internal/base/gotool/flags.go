@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Build is what windtunnel asks of a build. GOFLAGS decides about all that is left zero.
+// Build is what windtunnel asks of a build. For fields that are zero, GOFLAGS applies.
 type Build struct {
 	Tags    string
 	Race    bool

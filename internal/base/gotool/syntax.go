@@ -11,7 +11,7 @@ import (
 	"slices"
 )
 
-// ParseFile is parser.ParseFile for the syntax of all Releases, also of those after the one that has built this
+// ParseFile is parser.ParseFile for the syntax of all Releases, including releases newer than the Go that built this
 // program. If text is nil, it reads the file.
 func ParseFile(positions *token.FileSet, name string, text []byte, mode parser.Mode) (file *ast.File, err error) {
 	if text == nil {

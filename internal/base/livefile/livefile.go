@@ -1,8 +1,8 @@
-// Package livefile reads files with which an operator changes a process that runs.
+// Package livefile reads files with which an operator reconfigures a running process.
 //
-//	list, err := livefile.Read(path, parse)    the process does not start with a mistake
+//	list, err := livefile.Read(path, parse)    fails if the file is invalid
 //	go list.Follow(ctx, log, "the list of ...") reads the file again when it changes
-//	list.Value()                               the last content without a mistake
+//	list.Value()                               the last valid content
 //
 //simvet:outside it reads files
 package livefile
@@ -20,8 +20,8 @@ import (
 
 const (
 	maxSize = 1 << 20 // bytes
-	// interval is how often a file is read again. A change takes effect when two readings have found the same: an
-	// editor may empty a file before it writes the new text, and an empty list would mean something else.
+	// interval is how often a file is read again. A change takes effect when two readings in a row agree: an editor may
+	// empty a file before it writes the new text, and that empty content must not be applied.
 	interval = 5 * time.Second
 )
 

@@ -1,7 +1,7 @@
 // Package logqueue lets a program log without waiting for a full pipe, a stopped terminal or a hanging disk.
 //
-// A goroutine writes what is queued, in order. A write that finds the queue full is dropped as a whole, and its output
-// gets a mark with the number of such writes in their place.
+// A goroutine writes what is queued, in order. A write that finds the queue full is dropped as a whole. In place of
+// dropped writes, the output gets a mark: a short text with their number.
 //
 // Not promised: that queued writes survive a process that is killed, or that exits without [Queue.Flush].
 //
@@ -53,7 +53,7 @@ func (q *Queue) Writer(file io.Writer, mark func(dropped int) string) io.Writer 
 	return &output{queue: q, file: file, mark: mark}
 }
 
-// Mark is the mark for an output that people read.
+// Mark returns the text that stands for dropped writes in an output that people read.
 func Mark(dropped int) string {
 	return fmt.Sprintf("windtunnel: %d messages are missing here: this output did not take them\n", dropped)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestABlockedOutputCostsLogsButNoResult(t *testing.T) {
+func TestABlockedOutputDropsLogsButNotTheResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var q Queue
 		reader, pipe := io.Pipe()
@@ -19,7 +19,7 @@ func TestABlockedOutputCostsLogsButNoResult(t *testing.T) {
 		for _, text := range []string{large, "a\n", "b\n", "c\n"} {
 			fmt.Fprint(w, text)
 		}
-		q.Flush() // it gives up
+		q.Flush() // Flush gives up on the blocked output
 		q.KeepAll()
 		fmt.Fprint(w, "result\n")
 		go func() {

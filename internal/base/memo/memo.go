@@ -1,8 +1,8 @@
 // Package memo keeps the results of expensive functions.
 //
-// The parallel runs of a search need the same programs and snapshots. With a Map, the first one computes the value of
-// a key, the others wait for it, and those with other keys go on. An error is not kept, so the next caller tries
-// again. A Map never forgets a value: the number of its keys must be bounded.
+// The parallel runs of a search need the same programs and snapshots. With a Map, the first caller computes the value
+// of a key, and later callers with that key wait for it. Callers with other keys are not blocked. An error is not kept,
+// so the next caller tries again. A Map never forgets a value: the number of its keys must be bounded.
 //
 //simvet:outside it serves the host of a cluster
 package memo

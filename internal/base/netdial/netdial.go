@@ -46,10 +46,10 @@ type Connect func(ctx context.Context, network, address string) (net.Conn, error
 
 // Dialer remembers which addresses were used and have failed. The zero value is ready, and safe for concurrent use.
 type Dialer struct {
-	// Skipped, if not nil, is called for an address that failed while another one of its IP version worked.
+	// Skipped, if not nil, is called for an address that failed while another address of its IP version worked.
 	Skipped func(address string, cause error)
 
-	mu        sync.Mutex // guards the rest
+	mu        sync.Mutex // guards the fields below
 	began     time.Time
 	addresses peers.Addresses
 }

@@ -55,7 +55,7 @@ func TestADeadAddressDoesNotUseUpAShortTimeout(t *testing.T) {
 	})
 }
 
-func TestTheErrorIsThatOfTheResolversFirstAddress(t *testing.T) {
+func TestTheErrorComesFromTheResolversFirstAddress(t *testing.T) {
 	var d Dialer
 	for range 3 {
 		_, err := d.Dial(t.Context(), []string{"refused1", "refused2"}, connectFake)

@@ -60,8 +60,8 @@ func Write(path string, content []byte) error {
 	return Fill(path, writing(content))
 }
 
-// WritePrivate is like Write for a file that only its owner may read, also if it replaces one that others could read.
-// It never writes in place, and replaces a link instead of following it.
+// WritePrivate is like Write for a file that only its owner may read, even if it replaces a file that other users could
+// read. It never writes in place, and replaces a link instead of following it.
 func WritePrivate(path string, content []byte) error {
 	return replace(path, 0o600, nil, writing(content))
 }
@@ -77,7 +77,7 @@ func writing(content []byte) func(io.Writer) error {
 func Fill(path string, fill func(io.Writer) error) error {
 	info, err := os.Stat(path)
 	if err != nil {
-		info = nil // the file does not exist; any other error will show when the draft is created
+		info = nil // the file does not exist; any other error will show when the temporary file is created
 	}
 	if info == nil || info.Mode().IsRegular() {
 		path = resolve(path)

@@ -28,8 +28,9 @@ type addressState struct {
 	avoidUntil time.Duration // 0 unless the last attempt at the address has failed
 }
 
-// Order returns the addresses for one dial. The least recently used one comes first, so dials take turns however the
-// resolver shuffles them. Only the IP version of the resolver's first address takes turns; the other is a fallback.
+// Order returns the addresses for one dial. The least recently used address comes first, so dials rotate through the
+// addresses however the resolver shuffles them. Only addresses with the IP version of the resolver's first address
+// rotate; the other version is a fallback.
 func (a *Addresses) Order(resolved []string, now time.Duration) []string {
 	if len(resolved) < 2 {
 		return resolved

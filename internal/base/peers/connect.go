@@ -21,16 +21,16 @@ func (t *Table[C]) NextDial() uint64 {
 	return t.dials
 }
 
-// Greet records the hello of a peer that dialled this endpoint. It must be called before that hello is answered:
-// the peer uses the connection, and dials again when it is lost, only after the answer. So the connection is
-// known to be older than the next one, however late it is attached. dial is the peer's number for the dial.
+// Greet records the hello of a peer that dialled this endpoint. Call it before responding to the hello: only after the
+// response does the peer use the connection, and dial again when it is lost. So the table knows that this connection
+// precedes the peer's next connection, however late it is attached. dial is the peer's number for the dial.
 func (t *Table[C]) Greet(id uint64, name string, dial uint64) Greeting[C] {
 	p := t.peer(id, name)
 	p.handshakes++
 	return Greeting[C]{Peer: p, direction: accepted, dial: dial}
 }
 
-// GreetDialled records the answer of a peer that was dialled; dial is what NextDial returned for it.
+// GreetDialled records the response of a peer that was dialled; dial is what NextDial returned for it.
 func (t *Table[C]) GreetDialled(id uint64, name string, dial uint64) Greeting[C] {
 	p := t.peer(id, name)
 	p.handshakes++
@@ -43,10 +43,10 @@ func (t *Table[C]) Abandon(g Greeting[C]) {
 	t.hasLosses = true
 }
 
-// Attach ends a handshake and registers its connection. It returns false, and does not register the connection,
-// if a later dial of the same side is already attached: messages from the older connection could arrive out of
-// order. Otherwise the connection replaces an earlier one that the same side dialled, and Attach returns that
-// one: the side would not have dialled again if it were still usable.
+// Attach ends a handshake and registers its connection. It returns false, and does not register the connection, if a
+// later dial of the same side is already attached: messages from the earlier connection could arrive out of order.
+// Otherwise the connection replaces the previous connection that the same side dialled, which Attach returns: the side
+// would not have dialled again if that connection were still usable.
 func (t *Table[C]) Attach(g Greeting[C], c C) (replaced C, ok bool) {
 	var none C
 	p := g.Peer

@@ -19,6 +19,6 @@ type Redialer interface {
 type Notary interface {
 	// Sign returns the proof that this node has issued a text, or nil if the node has no certificate.
 	Sign(text []byte) (proof []byte)
-	// Signer returns who has signed a text. ok is false unless the proof is of a node that this one would dial.
+	// Signer returns who has signed a text. ok is false unless the signer is a node that this endpoint would dial.
 	Signer(text, proof []byte) (signer core.Peer, ok bool)
 }

@@ -1,7 +1,8 @@
 package peers
 
-// Inbound tracks which connection delivers a peer's messages. A peer sends on one connection at a time, but
-// messages of an earlier turn may arrive after those of a later one.
+// Inbound tracks which connection delivers a peer's messages. A peer sends on one connection at a time, and numbers its
+// connections in the order of their use ("turns"). Messages of an earlier turn may arrive after messages of a later
+// turn.
 type Inbound[C comparable] struct {
 	from C
 	turn uint64

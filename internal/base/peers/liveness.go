@@ -16,7 +16,7 @@ const (
 // that a process does not blame its peers for the time in which it did not run itself.
 const ChecksPerKeepAlive = 10
 
-// The checks without data after which each Action is due.
+// The number of checks without received data after which each Action is due.
 const (
 	pingChecks   = 3
 	probeChecks  = ChecksPerKeepAlive
@@ -24,8 +24,8 @@ const (
 )
 
 const (
-	doubtChecks  = pingChecks + 2 // A peer that receives data is never silent for longer.
-	lookupChecks = 5              // from one ProbeName to the next
+	doubtChecks  = pingChecks + 2 // A peer that receives our data is never silent for longer.
+	lookupChecks = 5              // checks from one ProbeName to the next
 )
 
 // Action is what the owner of a connection does after a check.
@@ -40,7 +40,7 @@ const (
 	// Probe tests whether the peer responds on a new connection to its known address. If it does, and no pong comes
 	// within ProbeGrace, the connection is replaced: a firewall has forgotten it, or TCP is backing off after an
 	// outage. Silence alone does not show that, because a paused peer is silent, too. TCP also backs off its connection
-	// requests, so each check asks for a new one. Only one probe at a time waits for a response.
+	// requests, so each check starts a new request. Only one probe at a time waits for a response.
 	Probe
 	// ProbeName is Probe after a lookup, which finds a peer that has moved. Few probes do that, because the name server
 	// may be unreachable as well.
@@ -54,7 +54,7 @@ type Liveness struct {
 
 	checked    Traffic
 	doubted    int  // checks since the connection was last known to work in both directions
-	ponged     bool // one pong has arrived since the connection became doubted
+	ponged     bool // one pong has arrived since the connection became suspect
 	silent     int  // consecutive checks without received data
 	unanswered int  // checks with received data since data was last sent
 }

@@ -40,11 +40,11 @@ func (h *half) TakeTurn(turn uint64) {
 	h.other.peerTurn = turn
 }
 
-// handshake is a dial whose steps may be delayed. The acceptor may attach at any time after its answer.
+// handshake is a dial whose steps may be delayed. The acceptor may attach at any time after its response.
 type handshake struct {
 	from, to *side
 	number   uint64
-	near     *half // the dialler's
+	near     *half // the dialler's half
 	accepted *Greeting[*half]
 	answered bool
 }
@@ -73,7 +73,7 @@ func (n *network) dial(from, to *side) {
 	n.handshakes = append(n.handshakes, shake)
 }
 
-// step advances a handshake by one step: the acceptor greets and answers, then either side attaches.
+// step advances a handshake by one step: the acceptor greets and responds, then either side attaches.
 func (n *network) step(shake *handshake, acceptor bool) {
 	switch {
 	case shake.accepted == nil:

@@ -26,6 +26,6 @@ func (p Place) ID() string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// ProvesEnd reports whether a process in one place proves that an earlier process has ended. Released managers
-// identify their places as "HOSTNAME ADDRESS", which proves nothing.
+// ProvesEnd reports whether a new process at place proves that the process at the place earlier has ended. Managers of
+// earlier releases identify their places as "HOSTNAME ADDRESS", which proves nothing.
 func ProvesEnd(place, earlier string) bool { return place == earlier && !strings.Contains(place, " ") }

@@ -11,8 +11,8 @@ import (
 // Connection is the type of the connections in a Table: a pointer type of the Table's owner.
 type Connection interface {
 	comparable
-	// TakeTurn is called when this connection starts to carry the messages to the peer. Turns only increase. It
-	// is called at most once for each connection, before Find can return the connection.
+	// TakeTurn is called when this connection starts to carry the messages to the peer. turn numbers the connections in
+	// that order. It is called at most once for each connection, before Find can return the connection.
 	TakeTurn(turn uint64)
 }
 
@@ -55,7 +55,7 @@ func New[C Connection](connections int) *Table[C] {
 	}
 }
 
-// Address returns an address that refers to exactly this peer, even if another one has the same name.
+// Address returns an address that refers to exactly this peer, even if another peer has the same name.
 func (p *Peer[C]) Address() core.Address { return p.address }
 
 // Current returns the connection that carries messages to the peer, or the zero value.

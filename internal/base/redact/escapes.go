@@ -51,7 +51,7 @@ func inLayers(text string, search func(layer string) []Field) []Field {
 
 // escaping is a notation for characters.
 type escaping struct {
-	mark string // a text without it needs no decoding, or only that of another notation
+	mark string // a text without mark has no escape that is specific to this notation
 	// first has the bytes with which an escape begins. unescape gets a text that begins with one of them, and returns
 	// the characters and the length of the escape; 0 if there is none.
 	first    string

@@ -12,7 +12,7 @@ import (
 func Find(text string) []Field { return disjoint(credentials(text, false)) }
 
 // credentials returns the credentials of a text, which may overlap. With hasRemarks, the text may be an error message
-// or a log, in which a field such as "password" need not have one.
+// or a log, in which a field such as "password" may hold a remark ("too short") instead of a credential.
 func credentials(text string, hasRemarks bool) []Field {
 	return inLayers(text, func(layer string) (found []Field) {
 		scan(layer, func(f Field, at place) {
@@ -26,7 +26,7 @@ func credentials(text string, hasRemarks bool) []Field {
 	})
 }
 
-// standIn matches what a message or a file has in the place of a secret already.
+// standIn matches the placeholders that a message or a file may already have in place of a secret.
 var standIn = regexp.MustCompile(`^(\$\{[\w.|-]+\}|PASSWORD|\*\*\*)$`)
 
 func (f Field) isCredential(at place, hasRemarks bool) bool {

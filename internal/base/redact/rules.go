@@ -14,7 +14,7 @@ var (
 		`signature|otp|totp|pin|cvv|cvc|card number|access key id|` +
 		`(api|access|secret|private|auth|license|session|signing|encryption) key))` +
 		`( (new|old|current|confirm\w*|again|repeat|first|second|value|base))?$`)
-	// settingName matches the words of a name that says something about a password, but does not have one.
+	// settingName matches the words of a name that describes a password, such as its length, but does not hold one.
 	settingName = regexp.MustCompile(`\b(length|policy|strength|required|enabled|` +
 		`expir\w+|at|date|days|type|url|email|file|error|errors|message)$`)
 
@@ -119,8 +119,8 @@ var (
 	schemeAndToken = regexp.MustCompile(`^(?i:bearer|basic|token) \S{8,}$`)
 )
 
-// forms recognize a secret without its name. The last group of a pattern is the secret, and a pattern is tried only if
-// the text has one of its marks. An end is optional where the text may be cut off.
+// forms are patterns that recognize a secret without its name. The last group of a pattern is the secret, and a pattern
+// is tried only if the text has one of its marks. A closing delimiter is optional where the text may be cut off.
 //
 //simvet:allow a table that nothing changes
 var forms = []struct {
@@ -148,7 +148,7 @@ func byForm(text string) (found []Field) {
 			f := Field{Name: form.name, Start: m[len(m)-2], End: m[len(m)-1]}
 			f.Value = text[f.Start:f.End]
 			if isURL := form.pattern.NumSubexp() == 3; isURL {
-				if f.Value == text[m[4]:m[5]] { // A password that is the user's name is a default.
+				if f.Value == text[m[4]:m[5]] { // A password that equals the user's name is a default.
 					continue
 				}
 				f.Name, f.Value = text[m[2]:m[3]]+" "+f.Name, percent().plain(f.Value)

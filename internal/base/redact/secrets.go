@@ -10,13 +10,13 @@ import (
 // Hidden is shown in place of a secret.
 const Hidden = "***"
 
-// maxLearned bounds the values that texts add to Secrets. Further credentials are hidden only where they have their
-// names.
+// maxLearned bounds the values that Secrets learns from texts. Further credentials are hidden only where their names
+// identify them.
 const maxLearned = 1000
 
 // Secrets has values that are hidden wherever they occur: escaped, in base64 or hexadecimal, or cut off. A common value
-// is hidden only where it is the whole value of a field. A nil *Secrets hides nothing. Only the methods that add values
-// are not safe for concurrent use.
+// is hidden only where it is the whole value of a field. A nil *Secrets hides nothing. Its methods are safe for
+// concurrent use, except for the methods that add values.
 type Secrets struct {
 	known  []secret
 	common []string // declared values for which IsCommon is true

@@ -1,9 +1,9 @@
 // Package scratch deletes the folders that windtunnel has made. The programs under test write to these folders, so a
 // deletion follows no link and enters no mount point.
 //
-// A mount point cannot be told by its device, because a bind mount may have that of its parent. The package asks the
-// kernel instead: it tries to remove a folder, and enters it only if the answer is "not empty". The answer for a mount
-// point is "busy".
+// A mount point cannot be recognized by its device, because a bind mount may have the same device as its parent. The
+// package asks the kernel instead: it tries to remove a folder, and enters it only if the error is "not empty". The
+// error for a mount point is "busy".
 //
 //simvet:outside it deletes real files
 package scratch
@@ -62,7 +62,7 @@ func RemoveIn(root *os.Root, name string) error {
 	if err != nil || !info.IsDir() {
 		return left(path, cmp.Or(err, errNotFolder))
 	}
-	// The folder has the entry in it, so this only asks whether it is a mount point.
+	// The folder is not empty, so Remove cannot succeed. Its error only tells whether the folder is a mount point.
 	if err := root.Remove(first); !errors.Is(err, fs.ErrExist) {
 		return left(path, err)
 	}

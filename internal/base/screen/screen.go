@@ -82,7 +82,7 @@ func terminalOf(w io.Writer) *stream {
 	return nil
 }
 
-// Write folds the lines of a terminal, except for those with a command, which must be copied as a whole.
+// Write folds long lines on a terminal, except for lines with a command, which the user must be able to copy whole.
 func (s *stream) Write(text []byte) (int, error) {
 	var b strings.Builder
 	for line := range strings.Lines(s.sanitize(string(text))) {

@@ -44,7 +44,7 @@ func Log(x float64) float64 {
 
 // Cos returns the cosine of an angle from 0 to 2π.
 func Cos(x float64) float64 {
-	quarters := (int(x*(4/math.Pi)) + 1) / 2 // of a turn, rounded
+	quarters := (int(x*(4/math.Pi)) + 1) / 2 // the angle in quarter turns, rounded
 	for _, partOfQuarter := range [...]float64{0x1.921fb4p0, 0x1.4442dp-24, 0x1.8469898cc517p-48} {
 		x -= float64(float64(quarters) * partOfQuarter)
 	}

@@ -15,7 +15,7 @@ func TestResultsAreTheSameOnEveryProcessor(t *testing.T) {
 	}
 	positive := func(r *rand.Rand) float64 { return math.Ldexp(1-r.Float64(), r.IntN(40)-20) }
 	negative := func(r *rand.Rand) float64 { return -positive(r) }
-	level := func(r *rand.Rand) float64 { return float64(-r.IntN(256)) / 256 } // of a latency
+	level := func(r *rand.Rand) float64 { return float64(-r.IntN(256)) / 256 } // a quantile level of a latency
 	log1p := func(x float64) float64 { return Log(1 + x) }
 	angle := func(r *rand.Rand) float64 { return float64(2 * math.Pi * r.Float64()) }
 	for name, c := range map[string]struct {

@@ -2,7 +2,7 @@ package tcptime
 
 import "time"
 
-// estimates are what the kernel derives from all earlier packets of a connection. The model draws them.
+// estimates are what the kernel derives from all earlier packets of a connection. The model draws them at random.
 type estimates struct {
 	timeout        time.Duration // before the first retransmission
 	probeTimeout   time.Duration // before a tail loss probe
@@ -15,7 +15,7 @@ type estimates struct {
 // history records earlier losses and late acknowledgements, which widen the ranges from which estimates are drawn.
 type history struct {
 	hadLoss bool // The congestion window may have shrunk.
-	// lateBy is how late an acknowledgement has come recently. The kernel may have taken that for a round trip.
+	// lateBy is how late an acknowledgement has come recently. The kernel may have measured that as a round trip.
 	lateBy    time.Duration
 	stalled   bool // An acknowledgement is missing since stalledAt.
 	stalledAt time.Duration

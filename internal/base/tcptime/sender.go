@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Path is one direction of a simulated connection. Its clock may be that of either end of the link.
+// Path is one direction of a simulated connection. It may use the clock of either end of the link.
 type Path[T any] interface {
 	Now() time.Duration
 	After(d time.Duration, f func()) (cancel func())
@@ -17,7 +17,8 @@ type Path[T any] interface {
 	Carries() bool
 	// Deliver gets each segment once, in order.
 	Deliver(T)
-	// Responded says that the response to a packet passes. It is a reset if the peer has no socket any more.
+	// Responded says that the peer's response to a packet gets through. The response is a reset if the peer has no
+	// socket any more.
 	Responded()
 	// TimedOut precedes each retransmission by the timer. It may call Sender.Stop to give up.
 	TimedOut(retransmissions int)
@@ -213,7 +214,7 @@ func (s *Sender[T]) probe() {
 	s.transmit(min(s.sent, len(s.queue)-1), len(s.queue))
 }
 
-// expire retransmits the oldest segment. The kernel adds the next ones if they fit into the packet.
+// expire retransmits the oldest segment. The kernel adds the next segments if they fit into the packet.
 func (s *Sender[T]) expire() {
 	s.Path.TimedOut(s.retransmissions)
 	if s.IsIdle() {

@@ -18,7 +18,7 @@ const (
 	// ConnectTimeout is the first retransmission timeout of a SYN.
 	ConnectTimeout = time.Second
 
-	// MaxRetransmissions is the number after which Linux gives up a connection: tcp_retries2.
+	// MaxRetransmissions is the number of retransmissions after which Linux gives up a connection: tcp_retries2.
 	MaxRetransmissions = 15
 	// MaxOrphanRetransmissions is that number for a connection that its process has closed: tcp_orphan_retries.
 	MaxOrphanRetransmissions = 8

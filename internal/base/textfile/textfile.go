@@ -14,7 +14,8 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Decode returns a file in UTF-8, without a byte order mark. A mark takes precedence over named, which may be nil.
+// Decode returns a file in UTF-8, without a byte order mark. named is the encoding that the user has specified, or nil.
+// A byte order mark takes precedence over it.
 func Decode(data []byte, named encoding.Encoding) ([]byte, error) {
 	unmarked := map[int]encoding.Encoding{
 		0: unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),

@@ -14,8 +14,8 @@ import (
 const (
 	maxBytes  = 2 << 30
 	maxUnused = 30 * 24 * time.Hour
-	// lease is how long after its last use an entry counts as held. Hold renews it every minute, so the rest is for a
-	// process that is suspended.
+	// lease is how long after its last use an entry counts as held. Hold renews it every minute; it is so much longer
+	// because a process may be suspended.
 	lease = 24 * time.Hour
 	// smallBytes is the size below which an entry is removed last: it frees little, and may hold a search's progress.
 	smallBytes = 1 << 20
@@ -34,7 +34,7 @@ type kind struct {
 	inPlace bool   // a search uses the entry where it is, and holds it
 }
 
-// kinds lists what Trim may remove. It lacks "setup", whose databases are the user's, and "running", whose files last
+// kinds lists what Trim may remove. It omits "setup", whose databases are the user's, and "running", whose files last
 // as long as their jobs.
 func kinds() []kind {
 	const drafts = draftPrefix + `\d+`
@@ -130,7 +130,8 @@ func (e entry) remove() {
 		info, err := os.Lstat(path)
 		return err == nil && info.ModTime().Equal(e.used)
 	}
-	// No process finds a renamed entry half removed. One that took it just before the rename gets it back.
+	// Rename first, so that no process finds the entry half removed. If a process began to use the entry just before
+	// the rename, the entry is moved back.
 	moved := filepath.Join(trash, "entry")
 	if isUnused(e.path) && os.Rename(e.path, moved) == nil && !isUnused(moved) {
 		_ = os.Rename(moved, e.path)

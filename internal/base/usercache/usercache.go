@@ -71,7 +71,7 @@ func Touch(path string) {
 	_ = os.Chtimes(path, time.Time{}, time.Now()) // The entry may be missing, and the cache read-only.
 }
 
-// held has the paths of Hold.
+// held has the paths that were passed to Hold.
 var held sync.Map
 
 // Hold keeps Trim, in any process, from removing an entry while this process lives. Only the kinds of entries that are

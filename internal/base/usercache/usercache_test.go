@@ -27,7 +27,7 @@ func newCache(t *testing.T) string {
 	return folder
 }
 
-// plant writes a file that nobody has used for a time, as is the case for the folder that it is in.
+// plant writes a file, and makes the file and its folder look unused for the given time.
 func plant(t *testing.T, cache, name string, unused time.Duration) string {
 	path, used := filepath.Join(cache, name), time.Now().Add(-unused)
 	require.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600),

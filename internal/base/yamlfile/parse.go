@@ -14,8 +14,8 @@ import (
 
 // Bounds of a file.
 const (
-	MaxBytes  = 4 << 20 // of its text in UTF-8
-	maxDepth  = 64      // of nested lists and mappings
+	MaxBytes  = 4 << 20 // size of its text in UTF-8
+	maxDepth  = 64      // depth of nested lists and mappings
 	maxMerged = 100_000 // total number of keys from merge keys
 )
 

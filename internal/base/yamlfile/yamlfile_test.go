@@ -98,7 +98,7 @@ func TestTextStaysAsItWasTyped(t *testing.T) {
 	}
 }
 
-func TestMergeKeysBringInWhatIsNotThere(t *testing.T) {
+func TestMergeKeysAddOnlyMissingKeys(t *testing.T) {
 	for file, want := range map[string]string{
 		"a: &a {x: 1, y: 2}\nb: {<<: *a, y: 3}\n":               `{a:{x:"1" y:"2"} b:{y:"3" x:"1"}}`,
 		"a: &a {x: 1}\nb: &b {x: 2, y: 2}\nc: {<<: [*a, *b]}\n": `{a:{x:"1"} b:{x:"2" y:"2"} c:{x:"1" y:"2"}}`,
@@ -160,7 +160,7 @@ func TestWhatYAMLForbidsIsExplained(t *testing.T) {
 	}
 }
 
-func TestKeysThatCannotBeAreExplained(t *testing.T) {
+func TestInvalidKeysAreExplained(t *testing.T) {
 	// Each of 40 mappings merges the previous one twice.
 	bomb := "a0: &a0 {x: 1}\n"
 	for i := range 40 {

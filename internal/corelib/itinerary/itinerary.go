@@ -31,7 +31,7 @@ type taken struct {
 // New returns a user who has taken no step.
 func New(steps []load.Step) User { return User{steps: steps} }
 
-// Takes reports whether the user takes step i, which would be sent at an instant.
+// Takes reports whether the user takes step i, if its request would be sent at the instant at.
 func (u *User) Takes(i int, at core.Instant) bool {
 	if u.taken == nil || !u.taken[i].ok {
 		return true
@@ -52,7 +52,7 @@ func (u *User) Succeeded(i int, sent core.Instant, random *generate.Iteration) t
 }
 
 // Failed returns the pause after step i has failed, which ends the iteration. It includes the pauses of the steps that
-// are left out. Otherwise a user who fails would send far more requests than the others.
+// are left out. Otherwise a user who fails would send far more requests than other users.
 func (u *User) Failed(i int, now core.Instant, random *generate.Iteration) (pause time.Duration) {
 	for k := i; k < len(u.steps); k++ {
 		if step := &u.steps[k]; k == i || u.Takes(k, now.Add(pause)) {
@@ -62,8 +62,8 @@ func (u *User) Failed(i int, now core.Instant, random *generate.Iteration) (paus
 	return pause
 }
 
-// Renews returns the steps that the user takes again because step i has failed with a status, in their order. They no
-// longer count as taken, so one that fails now is also taken in the next iteration.
+// Renews returns the steps that the user takes again because step i has failed with a status, in their order. They are
+// reset to not taken, so a step that fails now is taken again in the next iteration.
 func (u *User) Renews(i, status int) (steps []int) {
 	has := func(r load.StatusRange) bool { return r.First <= status && status <= r.Last }
 	for k := range i {
@@ -80,8 +80,8 @@ func (u *User) Renews(i, status int) (steps []int) {
 	return steps
 }
 
-// Settle gives an early try of a repeated step its outcome, once that of the last try is known. The try is OK if the
-// step has succeeded in the end. Otherwise it remains a failure: the tries of a target that never succeeds must not
+// Settle gives an early try of a repeated step its outcome, once the outcome of the last try is known. The try is OK if
+// the step has succeeded in the end. Otherwise it remains a failure: the tries of a target that never succeeds must not
 // lower the error rate.
 func Settle(early *load.Sample, last stats.Outcome) {
 	switch last {
@@ -106,8 +106,8 @@ func AddTraffic(to, of *load.Sample) {
 	to.Reused += of.Reused
 }
 
-// EndLike gives an iteration or a step the outcome of one of its requests. hasSent says whether it has sent another
-// request, so that it cannot count as not sent.
+// EndLike gives an iteration or a step the outcome of one of its requests. hasSent says whether the iteration or step
+// has sent another request, in which case it cannot count as not sent.
 func EndLike(whole, request *load.Sample, hasSent bool) {
 	whole.Outcome, whole.Reason, whole.Status = request.Outcome, request.Reason, request.Status
 	whole.Cause, whole.Err = request.Cause, request.Err

@@ -36,7 +36,7 @@ func (i *Interim) Fields(c *wire.Coder) {
 // maxInterim bounds the interim totals in one message, in bytes.
 const maxInterim = 1 << 20
 
-// Fit returns those of the totals that fit into one message.
+// Fit returns as many of the totals as fit into one message.
 func Fit(all []Interim) (fitting []Interim) {
 	room := maxInterim
 	for i := range all {
@@ -72,8 +72,8 @@ func partOf(s stats.Stream) stats.Stream {
 	return stats.Stream{Job: s.Job, Datacenter: s.Datacenter, Workflow: s.Workflow}
 }
 
-// maxStale is how much older than interim totals a part may be, before they replace it although they have fewer
-// requests. They then lack the requests of a worker that is lost or silent.
+// maxStale is how far a Part may lag behind interim totals before they replace it even though they have fewer requests.
+// Such totals lack the requests of a worker that is lost or silent.
 const maxStale = 3 * time.Second
 
 // WithInterim returns the totals with each part replaced by its interim sum, if that is newer. used reports whether any

@@ -3,9 +3,9 @@
 // The gate gives each workflow a [Rule]. By that rule the worker leaves out the requests that were planned in the
 // warm-up, and the times of requests that failed at once without a response: see load.Tally.
 //
-// The gate adds each entry that it applies, whether or not a window takes it. So these totals are as exact as those of
-// the whole job, while the time series may lack what has arrived too late. They do not have the requests
-// that a lost worker has not reported.
+// The gate adds each entry that it applies, even if the entry is too late for its window. So these totals are as exact
+// as the totals of the whole job, while the time series may lack what has arrived too late. They do not have the
+// requests that a lost worker has not reported.
 package measured
 
 import (
@@ -41,10 +41,11 @@ func (a *Applied) Fields(c *wire.Coder) {
 type Totals struct {
 	WarmUp, Window time.Duration
 	Parts          []Part
-	Waiting        []Waiting // of the streams that have slow requests in flight
-	Rules          []Applied // of the workflows that have started; only in a result
-	// Inexact means that Parts may lack requests after the warm-up. An entry that is not divided causes this, if it
-	// spans the end of the warm-up, or was left out before the job's first window was known.
+	Waiting        []Waiting // one for each stream that has slow requests in flight
+	Rules          []Applied // one for each workflow that has started; only in a result
+	// Inexact means that Parts may lack requests after the warm-up. The cause is an entry whose worker has not
+	// separated the warm-up (see stats.Entry.Divided), if the entry spans the end of the warm-up, or was left out
+	// before the job's first window was known.
 	Inexact bool
 
 	Entries uint64 // number of entries so far, including the warm-up's

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Waiting is how long the requests in flight of one stream had waited at its newest entry. A threshold can so abort a
+// Waiting is how long the requests in flight of one stream had waited at its newest entry. It lets a threshold abort a
 // job before hanging requests time out.
 type Waiting struct {
 	Stream stats.Stream

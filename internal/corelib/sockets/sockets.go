@@ -1,9 +1,9 @@
 // Package sockets finds out before any load whether this machine can give each user a connection of its own.
 //
 // A connection takes one of the process's files, and one of the machine's local ports for the address that it goes to.
-// The command calls [Check] for a whole job on this machine, and each engine calls [Reserve] for its part of one. Users
-// who connect to several hosts, or send requests in parallel, need more than these count. Such a request is then not
-// sent, and the job has no verdict.
+// The command calls [Check] for a whole job on this machine, and each engine calls [Reserve] for its part of a job.
+// Users who connect to several hosts, or send requests in parallel, need more connections than these functions count. A
+// request without a connection is then not sent, and the job has no verdict.
 //
 //simvet:outside it reads the limits of the machine
 package sockets
@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// spare is how many files the process needs for everything else. It is also a number of users that fits anywhere.
+// spare is how many files the process needs besides the users' connections. Any machine also has room for this many
+// users.
 const spare = 100
 
 // reserved counts the users of this process that have connections of their own.
@@ -30,8 +31,8 @@ func Users(plan load.Plan, target *load.Target) int64 {
 	return int64(plan.Users())
 }
 
-// Reserve returns an error unless the users of an assignment fit beside those that the process has already. Otherwise
-// release must be called when their connections are closed.
+// Reserve returns an error unless the users of an assignment fit beside the users that the process has already.
+// Otherwise release must be called when their connections are closed.
 func Reserve(a *load.Assignment) (release func(), err error) {
 	users := Users(a.Plan, &a.Target)
 	release = func() { reserved.Add(-users) }
@@ -42,8 +43,8 @@ func Reserve(a *load.Assignment) (release func(), err error) {
 	return release, nil
 }
 
-// Check returns an error if the process lacks the files for all users, or the machine the ports for those that connect
-// to one address.
+// Check returns an error if the process cannot open a file for each of all users, or if the machine lacks local ports
+// for the users that connect to one address.
 func Check(all, toOneAddress int64) error {
 	if all <= spare || toOneAddress == 0 {
 		return nil
@@ -51,7 +52,7 @@ func Check(all, toOneAddress int64) error {
 	return limits{maxFiles(), localPorts()}.check(all, toOneAddress)
 }
 
-// limits are those of a machine. 0 is unknown.
+// limits are a machine's limits on open files and local ports. 0 is unknown.
 type limits struct{ files, ports int64 }
 
 func (l limits) check(all, toOneAddress int64) error {

@@ -98,7 +98,7 @@ func (t *translator) writeGroup(group *ast.GenDecl) {
 	}
 }
 
-// writeStruct writes a struct after those that it contains. It ignores other types.
+// writeStruct writes a struct after the structs that it contains. It ignores other types.
 func (t *translator) writeStruct(object types.Object) {
 	s, ok := object.Type().Underlying().(*types.Struct)
 	name := snakeCase(object.Name())

@@ -42,7 +42,7 @@ type Member struct {
 	ended          chan struct{}
 }
 
-// Start starts a cluster of n members, and returns when each of them answers. Each gets the further flags. The error
+// Start starts a cluster of n members, and returns when each of them responds. Each gets the further flags. The error
 // matches exec.ErrNotFound if there is no etcd.
 func Start(ctx context.Context, n int, flags ...string) (*Cluster, error) {
 	if _, err := exec.LookPath("etcd"); err != nil {
@@ -119,7 +119,7 @@ func (c *Cluster) Close() {
 	_ = scratch.Remove(c.folder)
 }
 
-// Start starts a member that is down, with the data that it had. It does not wait until the member answers.
+// Start starts a member that is down, with the data that it had. It does not wait until the member responds.
 func (m *Member) Start() error {
 	for _, socket := range []string{clientSocket, peerSocket} { // a killed member leaves its sockets behind
 		_ = os.Remove(filepath.Join(m.folder, socket))
@@ -149,7 +149,7 @@ func (m *Member) Start() error {
 }
 
 // Variables returns the member's configuration as the environment variables that etcd has for its flags, such as
-// ETCD_NAME=etcd-1: those that are needed to restore it from a snapshot.
+// ETCD_NAME=etcd-1: only the variables that are needed to restore the member from a snapshot.
 func (m *Member) Variables() []string {
 	value := func(flag string) string { return m.args[slices.Index(m.args, flag)+1] }
 	return []string{
@@ -174,7 +174,7 @@ func (m *Member) Kill() {
 	m.process = nil
 }
 
-// Wait returns when a member that was started answers, for which it needs a majority of the cluster. It gives up after
+// Wait returns when a member that was started responds, for which it needs a majority of the cluster. It gives up after
 // two minutes.
 func (m *Member) Wait(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)

@@ -33,7 +33,7 @@ func TestEachMutantGetsItsOutcome(t *testing.T) {
 	}, lines[3:])
 }
 
-// Such tests would seem to catch every mutant.
+// Tests that fail without a mutant would seem to catch every mutant.
 func TestTestsThatFailWithoutAMutantAreRefused(t *testing.T) {
 	need.Long(t)
 	root := t.TempDir()

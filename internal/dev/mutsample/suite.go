@@ -119,7 +119,7 @@ type batch struct {
 	cpu   time.Duration // the CPU time of the tests without a mutant
 }
 
-// slowTest is the CPU time from which a test gets a process of its own, so that it runs after the faster ones.
+// slowTest is the CPU time from which a test gets a process of its own, so that it runs after the faster tests.
 const slowTest = time.Second
 
 // plan returns the tests that reach a mutant, the cheapest first.
@@ -144,7 +144,7 @@ func plan(suites []*suite, index int) []batch {
 	return batches
 }
 
-// An outcome is what the tests make of a mutant.
+// An outcome is the result of running the tests against a mutant.
 type outcome string
 
 const (

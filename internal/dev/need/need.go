@@ -127,7 +127,7 @@ func NoRaceDetector(t testing.TB) {
 	}
 }
 
-// Arguments marks a test that another one starts as a process. It returns the arguments after the flags of that
+// Arguments marks a test that another test starts as a process. It returns the arguments after the flags of that
 // process, and skips the test if there are none.
 func Arguments(t testing.TB) []string {
 	t.Helper()

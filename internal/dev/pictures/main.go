@@ -4,9 +4,9 @@
 //	go run ./internal/dev/pictures race.png   only those named
 //
 // The SVG files are drawn by the functions of diagrams.go. The PNG files are screenshots and need Chromium: race.png is
-// the HTML report of `windtunnel demo`, report.png that of the sample result in the tests of the load test's report,
-// and triage*.png that of the seven nights in the tests of package shards. Every picture has an opaque background, so
-// that it is legible on light and dark pages.
+// the HTML report of `windtunnel demo`, report.png shows the sample result in the tests of the load test's report, and
+// triage*.png show the seven nightly searches in the tests of package shards. Every picture has an opaque background,
+// so that it is legible on light and dark pages.
 //
 //simvet:outside a command on a real machine
 package main

@@ -54,7 +54,7 @@ func triagePicture(ctx context.Context) ([]byte, error) {
 		frame{page: 1280, width: 1280, height: 890, zoom: 1.25})
 }
 
-// nightsPicture shows the plots of that report.
+// nightsPicture shows the plots of the triage report.
 func nightsPicture(ctx context.Context) ([]byte, error) {
 	return samplePicture(ctx, "./internal/search/shards", "^TestSevenNights",
 		frame{page: 1280, width: 1280, height: 320, zoom: 1.25, fragment: "nights"})

@@ -45,7 +45,7 @@ func (c *canvas) end() []byte {
 	return c.Bytes()
 }
 
-// title writes a bold line around x.
+// title writes a bold line, centered on x.
 func (c *canvas) title(x, y int, colour, text string) {
 	c.add(`<text x="%d" y="%d" font-size="14" font-weight="600" fill="%s">%s</text>`,
 		x, y, colour, html.EscapeString(text))
@@ -53,7 +53,7 @@ func (c *canvas) title(x, y int, colour, text string) {
 
 const lineHeight = 17
 
-// note writes small lines around x.
+// note writes lines of small text, centered on x.
 func (c *canvas) note(x, y int, colour string, lines ...string) {
 	for i, line := range lines {
 		c.add(`<text x="%d" y="%d" font-size="12" fill="%s">%s</text>`,

@@ -10,7 +10,7 @@ import (
 )
 
 // TestEachRequestIsInTheTableOfAnswers compares the requests that gates and managers handle with the tables in their
-// answers_test.go, which has them in every state.
+// answers_test.go, which send each request in every state.
 func TestEachRequestIsInTheTableOfAnswers(t *testing.T) {
 	handled, tested := map[string][]string{}, map[string]map[string]bool{}
 	for _, s := range ours(t) {

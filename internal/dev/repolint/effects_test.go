@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An effect is a statement of its own. In the header of an if, a switch or a loop it saves a line, and readers miss it.
+// A side effect must be a statement of its own. Readers miss it in the header of an if, a switch or a loop.
 func TestEffectsAreNotHiddenInHeaders(t *testing.T) {
 	for _, s := range ours(t) {
 		if s.generated {

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
-// One page states the releases of Go, so that a new release changes one page.
+// Only one page lists the supported releases of Go, so that a new release changes only that page.
 func TestManualNamesTheReleasesOfGoThatAreChecked(t *testing.T) {
 	read := func(name string) string {
 		text, err := os.ReadFile(name)

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// layers are the folders of internal. Each may import only the earlier ones.
+// layers are the folders of internal. Each may import only the layers before it.
 var layers = []string{"base", "abi", "process", "corelib", "simlib", "loadtest", "search", "dev"}
 
 // A ban forbids packages to import others, directly or through further packages of this module. It does not apply to
@@ -76,7 +76,7 @@ func importGraph(t *testing.T) map[string][]string {
 	return graph
 }
 
-// chainsFrom maps each package that one reaches to the shortest chain of imports that leads there.
+// chainsFrom maps each package that start reaches to the shortest chain of imports that leads there.
 func chainsFrom(graph map[string][]string, start string) map[string]string {
 	chains := map[string]string{start: start}
 	for queue := []string{start}; len(queue) > 0; queue = queue[1:] {
@@ -122,7 +122,7 @@ func TestEachFolderOfInternalIsALayer(t *testing.T) {
 	}
 }
 
-// An example shows what a stranger's system can use.
+// An example must use only what a module outside this repository can use.
 func TestExamplesImportOnlySupportedPackages(t *testing.T) {
 	supported, _ := listedPackages(t)
 	graph := importGraph(t)
@@ -142,7 +142,7 @@ func TestDependenciesArePinnedToReleases(t *testing.T) {
 	require.NoError(t, err)
 	require.NotRegexp(t, `(?m)^\s*replace\b`, string(text), "a user's build does not see a replace")
 	for line := range strings.Lines(string(text)) {
-		if !strings.Contains(line, "// indirect") { // those are the choice of our dependencies
+		if !strings.Contains(line, "// indirect") { // our dependencies choose the indirect versions
 			require.NotRegexp(t, `-\d{14}-[0-9a-f]{12}`, line, "require a tagged release")
 		}
 	}

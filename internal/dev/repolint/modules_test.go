@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The tests of sim/assert stand for both packages.
+// The two packages have the same code, so the tests of sim/assert cover both.
 func TestTheAssertionModuleHasTheCodeOfSimAssert(t *testing.T) {
 	original, err := os.ReadFile("assert/assert.go")
 	require.NoError(t, err)
@@ -18,8 +18,8 @@ func TestTheAssertionModuleHasTheCodeOfSimAssert(t *testing.T) {
 	require.Equal(t, string(original), string(copied), "change both files alike")
 }
 
-// With a replace directive, go install refuses the command. With a requirement of our other module, a user's replace
-// directive for this one is not enough.
+// If go.mod had a replace directive, go install would refuse the command. If it required our other module, a user's
+// replace directive for the main module would not be enough.
 func TestTheModulesStandAlone(t *testing.T) {
 	main, err := os.ReadFile("go.mod")
 	require.NoError(t, err)

@@ -54,7 +54,8 @@ func TestMutantsOfThePlansAndOfTheReplicatedStoreStillApply(t *testing.T) {
 	}
 }
 
-// CI compares a mutant of a scenario with its row, so without one it would not notice that it is found later.
+// CI compares how soon a scenario's mutant is found with the mutant's row in the score table. Without a row, it would
+// not notice a regression.
 func TestTheScoreHasEachMutantOfAScenario(t *testing.T) {
 	mutants, err := mutate.Load("testdata/mutants")
 	require.NoError(t, err)

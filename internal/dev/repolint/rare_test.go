@@ -36,7 +36,7 @@ func TestRareBranchesAreListedAndHaveOnePlaceEach(t *testing.T) {
 			point, _ := strconv.Unquote(literal.Value) // a literal that compiles can be unquoted
 			folder := strings.Split(point, "/")[0]
 			if folder == "retry" {
-				folder = "rpc" // which has taken over that package; the names are keys of recorded runs
+				folder = "rpc" // the code is in rpc now, but the names are keys of recorded runs
 			}
 			assert.True(t, strings.HasPrefix(s.name, "core/"+folder+"/"),
 				"%s:%d: %q: begin a rare branch's name with its package's", s.name, s.line(call.Pos()), point)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// core.Rules.Assert reports only the name of a rule.
+// core.Rules.Assert reports only the name of a rule, so the roles must use checks that also report the values.
 func TestRulesOfTheRolesStateTheirValues(t *testing.T) {
 	for _, s := range ours(t) {
 		if s.test || !strings.HasPrefix(s.name, "core/") {

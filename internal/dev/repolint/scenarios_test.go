@@ -21,7 +21,8 @@ func TestEveryScenarioAndInvariantIsRegistered(t *testing.T) {
 					made[n.Name.Name] = s.name
 				}
 			case *ast.CallExpr:
-				if f, ok := n.Fun.(*ast.Ident); ok && len(n.Args) < 2 { // with more it is a variable of that name
+				// With more arguments, it is a variable of that name.
+				if f, ok := n.Fun.(*ast.Ident); ok && len(n.Args) < 2 {
 					called[f.Name] = true
 				}
 			}

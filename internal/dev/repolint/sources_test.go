@@ -19,9 +19,9 @@ import (
 
 const (
 	module       = "github.com/windtunnel/windtunnel"
-	maxLines     = 500 // of a file; each file should have one job
+	maxLines     = 500 // lines of a file; each file should have one job
 	maxFuncLines = 70  // lines of a function
-	maxColumns   = 120 // of a line; a tab counts as 4
+	maxColumns   = 120 // columns of a line; a tab counts as 4
 	minDocLines  = 5   // lines of a package comment; aim at 20
 )
 
@@ -83,8 +83,8 @@ var files = sync.OnceValue(func() []string { return listFiles(false) })
 var repositoryFiles = sync.OnceValue(func() []string { return listFiles(true) })
 
 func listFiles(withNestedModules bool) []string {
-	// The cache of go test does not see the Chdir of TestMain. Without this one, it would look for the files that the
-	// tests read in the package's folder, and repeat a pass after they have changed.
+	// The cache of go test does not see the Chdir of TestMain. Without this second Chdir, it would look for the files
+	// that the tests read in the package's folder, and repeat a pass after they have changed.
 	if err := os.Chdir("."); err != nil {
 		panic(err)
 	}
@@ -165,8 +165,8 @@ func TestNamesSayWhatIsInside(t *testing.T) {
 	}
 }
 
-func TestEveryPackageTeachesItself(t *testing.T) {
-	comments := map[string]string{} // by folder; the longest one
+func TestEveryPackageHasAPackageComment(t *testing.T) {
+	comments := map[string]string{} // the longest package comment, by folder
 	for _, s := range ours(t) {
 		if s.test || s.overlaid() {
 			continue

@@ -86,7 +86,7 @@ func isExplained(f *ast.FuncDecl) bool {
 }
 
 // A reader cannot see at the place of use what an init function registers or a dot import declares.
-func TestNothingComesFromNowhere(t *testing.T) {
+func TestNoInitFunctionsOrDotImports(t *testing.T) {
 	for _, s := range ours(t) {
 		if s.folder() == "internal/dev/rapidseed" { // Tests import it for that effect alone.
 			continue

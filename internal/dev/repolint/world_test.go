@@ -8,7 +8,7 @@ import (
 
 // A package that does not run inside a World declares it with //simvet:outside. All others are checked, as by
 // `windtunnel vet ./...`.
-func TestWhatRunsInAWorldAsksOnlyTheWorld(t *testing.T) {
+func TestSimulatedPackagesPassVet(t *testing.T) {
 	findings, err := simvet.Packages(simvet.Config{})
 	if err != nil {
 		t.Error(err)

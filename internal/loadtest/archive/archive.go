@@ -137,7 +137,7 @@ func (a *Archive) find(job string) int {
 	return slices.IndexFunc(a.kept, func(e entry) bool { return e.Job == job })
 }
 
-// Add stores a result, in place of an earlier one of its job.
+// Add stores a result, and replaces any earlier result of its job.
 func (a *Archive) Add(d *results.Document) error {
 	if !isJob(d.Job) {
 		return fmt.Errorf("%q is no id of a job", d.Job)
@@ -159,8 +159,8 @@ func (a *Archive) Add(d *results.Document) error {
 	return nil
 }
 
-// expireAt removes the results that are too old, and the oldest of the others until the rest is within the size. The
-// newest one stays even if it alone is too large.
+// expireAt removes the results that are too old, and then the oldest results until the archive is within its size
+// limit. The newest result stays even if it alone is too large.
 func (a *Archive) expireAt(now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

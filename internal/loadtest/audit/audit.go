@@ -1,8 +1,8 @@
 // Package audit checks the result of a load test, for the tests of the command.
 //
 // A result must match its schema, its numbers must add up, and it must explain what the target has counted: requests
-// without an answer may or may not have arrived, and those of a lost worker are known only by a bound. The tests with
-// real processes and those with simulated machines judge by the same rules.
+// without a response may or may not have arrived, and the requests of a lost worker are known only by a bound. The
+// tests with real processes and those with simulated machines judge by the same rules.
 //
 //simvet:outside it serves tests
 package audit

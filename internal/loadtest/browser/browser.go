@@ -29,7 +29,7 @@ import (
 // Browser is an installed browser.
 type Browser struct{ path string }
 
-// View is how a page is looked at.
+// View has the settings with which a page is rendered.
 type View struct {
 	Width int // in CSS pixels
 	Dark  bool

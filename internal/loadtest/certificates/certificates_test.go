@@ -102,7 +102,7 @@ func TestWhoMayConnectToWhom(t *testing.T) {
 	}
 }
 
-func TestATokenIsForOneRoleAndEnds(t *testing.T) {
+func TestATokenIsForOneRoleAndExpires(t *testing.T) {
 	c := newClock()
 	a := authority(t, c)
 	try := func(text, name string, change func(*request)) response {
@@ -230,7 +230,7 @@ func TestNodesJoinAndRenew(t *testing.T) {
 	require.ErrorContains(t, err, "the token is for a manager, and this is a worker")
 
 	requireReplacedAfterCorrection(t, c, g, m, w)
-	for range 3 { // days: each certificate is renewed by the one before
+	for range 3 { // one day each: each certificate authenticates its own renewal
 		c.advance(Life/2 + time.Hour)
 		for _, member := range []*Member{g, m, w} {
 			before := member.current.Load()
@@ -243,7 +243,7 @@ func TestNodesJoinAndRenew(t *testing.T) {
 	}
 	require.Equal(t, c.Now().Add(Life), w.current.Load().certificate.Leaf.NotAfter)
 
-	c.advance(2 * Life) // no gate was there to renew them: the tokens still help
+	c.advance(2 * Life) // the certificates expire while no gate runs; the tokens still work
 	for _, member := range []*Member{g, m, w} {
 		member.refresh(t.Context())
 		require.Equal(t, c.Now().Add(Life), member.current.Load().certificate.Leaf.NotAfter, member.config.Name)
@@ -327,7 +327,7 @@ func TestAnAuthorityIsMadeOnceAndOnlyForItsOwner(t *testing.T) {
 	require.ErrorContains(t, err, "has other files, and no certificate authority: name a new directory")
 }
 
-// A manager passes on the answers for its workers. It can hold them back, but not replace the authority.
+// A manager relays the gate's responses to its workers. It can withhold them, but not replace the authority.
 func TestOnlyACertificateOfTheClustersAuthorityIsAccepted(t *testing.T) {
 	c := newClock()
 	own, other := authority(t, c), authority(t, c)

@@ -16,8 +16,8 @@
 //	gate     gate
 //	worker   manager
 //
-// A file can list peers whose certificates are revoked. No other nodes are asked for it: each that accepts connections
-// needs the file. Certificates of an Authority are short-lived, too.
+// A file can list peers whose certificates are revoked. Nodes do not exchange the list: each node that accepts
+// connections needs the file. Certificates of an Authority are short-lived, too.
 //
 //simvet:outside it proves who real nodes are; simulated ones are trusted
 package certificates

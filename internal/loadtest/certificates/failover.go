@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// failoverDelay is how long a node may take to respond before the next one is asked, too. It is far shorter than
+// failoverDelay is how long a node may take to respond before the next node is asked, too. It is far shorter than
 // joinTimeout, because a manager that passes a request on has only the time of a handshake for all of its gates.
 const failoverDelay = time.Second
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 )
 
-// Files name a certificate that somebody else issues: all are PEM. They are read again when they change.
+// Files name the PEM files of a certificate that an external authority issues. They are read again when they change.
 type Files struct {
 	Certificate string // followed by any intermediate certificates
 	Key         string

@@ -95,7 +95,7 @@ func verify(chain, trusted []*x509.Certificate, now time.Time) (core.Peer, error
 	return peer, nil
 }
 
-// chainsOf returns the ways from a node's own certificate to a trusted authority.
+// chainsOf returns the verified chains from a node's own certificate to a trusted authority.
 func chainsOf(chain, trusted []*x509.Certificate, now time.Time) ([][]*x509.Certificate, error) {
 	at := now
 	for _, c := range slices.Concat(chain, trusted) {

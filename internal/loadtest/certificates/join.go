@@ -70,7 +70,7 @@ func newRequest(peer core.Peer) (*ecdsa.PrivateKey, request, error) {
 	return key, request{Wanted: wanted}, err
 }
 
-// signed is what the key of the present certificate signs to renew it.
+// signed returns the bytes that the key of the current certificate signs to renew it.
 func signed(wanted []byte) []byte {
 	sum := sha256.Sum256(append([]byte("windtunnel renewal 1\n"), wanted...))
 	return sum[:]
@@ -195,7 +195,7 @@ func handshakeError(to string, err error, after time.Duration) error {
 		return joinError(to, fmt.Errorf("the TLS handshake has timed out after %v: %w", after.Round(time.Second), err))
 	case errors.As(err, &plain):
 		return fmt.Errorf("the node at %s does not respond with TLS", to)
-	case closed: // by a node without a certificate, one that is full, or a load balancer
+	case closed: // closed by a node without a certificate, a node that is full, or a load balancer
 		return joinError(to, errors.New("the other side has closed the connection during the TLS handshake"))
 	}
 	return joinError(to, err)

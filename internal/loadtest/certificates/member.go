@@ -22,7 +22,7 @@ import (
 // Config describes a node that gets a certificate.
 type Config struct {
 	Role string
-	Name string   // of the node
+	Name string   // the node's name
 	Via  []string // addresses of the nodes to ask for a certificate
 	Now  func() time.Time
 	Log  *slog.Logger
@@ -36,7 +36,7 @@ type Member struct {
 	authority *Authority // nil if the node issues no certificates
 	relays    bool       // the node forwards other nodes' certificate requests
 	current   atomic.Pointer[credentials]
-	// renew returns fresh credentials, or the current ones if renewal is not due yet.
+	// renew returns fresh credentials, or the current credentials if renewal is not due yet.
 	renew    func(context.Context, *credentials) (*credentials, error)
 	reminder reminder // warns of the certificate's expiry; used by newMember, then by Run
 	token    tokenReminder
@@ -127,7 +127,7 @@ func Join(ctx context.Context, config Config, t *Token) (*Member, error) {
 	return m, nil
 }
 
-// untilAnswered repeats a request for a certificate until there is an answer.
+// untilAnswered repeats a request for a certificate until there is a response.
 func untilAnswered(ctx context.Context, config Config, try func() (*credentials, error)) (*credentials, error) {
 	const first, longest = 100 * time.Millisecond, 2 * time.Second
 	for wait := first; ; wait = min(2*wait, longest) {
@@ -160,7 +160,7 @@ func join(ctx context.Context, config Config, t *Token) (*credentials, error) {
 	})
 }
 
-// renewed requests a certificate with the present one.
+// renewed requests a new certificate, and authenticates with the current certificate.
 func renewed(ctx context.Context, config Config, old *credentials) (*credentials, error) {
 	peer, err := peerOf(old.certificate.Leaf)
 	if err != nil {
@@ -236,7 +236,7 @@ func accept(
 // renewInterval is how often a member checks whether its certificate has to be renewed.
 const renewInterval = time.Minute
 
-// Run renews the certificate, and reads the list of revoked ones again, until ctx ends.
+// Run renews the certificate, and rereads the list of revoked peers, until ctx ends.
 func (m *Member) Run(ctx context.Context) {
 	if m.config.Revoked != nil {
 		go m.config.Revoked.file.Follow(ctx, m.config.Log, revokedText)
@@ -291,7 +291,7 @@ func (m *Member) remindOfToken() {
 	}
 }
 
-// Ends returns when the first certificate or token ends that somebody has to replace.
+// Ends returns the earliest expiry of a certificate or token that an operator has to replace.
 func (m *Member) Ends() time.Time {
 	switch c := m.current.Load(); {
 	case c.first != nil:
@@ -322,7 +322,7 @@ func (m *Member) TLS() *transport.TLS {
 	return settings
 }
 
-// serveJoin answers a node that asks for a certificate, or passes the request on.
+// serveJoin responds to a node that asks for a certificate, or passes the request on.
 func (m *Member) serveJoin(ctx context.Context, socket net.Conn) {
 	serve(socket, func(r request) response {
 		if m.authority == nil {

@@ -9,7 +9,7 @@ import (
 // once an hour in its last day.
 type reminder struct {
 	last time.Time
-	text string // of the last warning
+	text string // text of the last warning
 }
 
 // isDue reports whether to warn now, with this text, of a certificate that expires at end.
@@ -37,7 +37,7 @@ func endsSoon(c *x509.Certificate, now time.Time) bool {
 // tokenReminder warns twice: before a node's token ends, and when it has ended.
 type tokenReminder struct {
 	until time.Time // when the token expires; zero if the node has no token
-	text  string    // of the last warning
+	text  string    // text of the last warning
 }
 
 // warning returns what to warn of now, or "".

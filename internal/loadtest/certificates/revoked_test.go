@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// A revoked peer gets no certificate any more, and those that it has do not help.
+// A revoked peer gets no new certificate, and its existing certificates are refused.
 func TestRevokedPeersAreRefused(t *testing.T) {
 	c := newClock()
 	a := authority(t, c)

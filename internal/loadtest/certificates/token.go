@@ -24,7 +24,7 @@ type Token struct {
 // claims are the readable part of a token.
 type claims struct {
 	Role      string    `json:"role"`
-	Name      string    `json:"name,omitempty"` // of the certificate; empty: the node's name
+	Name      string    `json:"name,omitempty"` // name in the certificate; empty: the node's name
 	Until     time.Time `json:"until"`
 	Authority []byte    `json:"authority"` // SHA-256 of the authority's certificate; identifies the cluster
 }

@@ -26,7 +26,7 @@ type Node struct {
 	node *transport.Node
 	role Role
 	done chan struct{} // closed when the role has ended
-	err  error         // of the role, once done is closed
+	err  error         // the role's error, once done is closed
 }
 
 // Host is what nodes get from their process.

@@ -24,7 +24,7 @@ type Local struct {
 	GateListen  string // "host:port"
 	Datacenters []string
 	Workers     int           // in each datacenter: 1 to 100
-	Cores       uint32        // of each worker
+	Cores       uint32        // per worker
 	StopWithin  time.Duration // time limit for each node's shutdown
 	// StartWorkers starts the workers of a datacenter, given its manager. If it is set, Workers is ignored.
 	StartWorkers func(manager core.Address) error

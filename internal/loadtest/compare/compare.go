@@ -3,9 +3,9 @@
 //	Of            compares two files; a Comparison has a Line for each figure of each part
 //	ParseLimit    parses "p99 > +10%", which Judge applies to a comparison
 //
-// Two runs of the same system never have the same quantiles. So a change has an interval that contains the true one
-// with a probability of 95 %: if it includes 0, the runs may be equal. It covers what varied within the runs, not
-// what differs between runs, such as another machine; for that, repeat them.
+// Two runs of the same system never have the same quantiles. So a change has an interval that contains the true change
+// with a probability of 95 %: if it includes 0, the runs may be equal. It covers what varied within the runs, not what
+// differs between runs, such as another machine; for that, repeat them.
 //
 //simvet:outside it compares files
 package compare
@@ -121,7 +121,7 @@ func iterationLines(workflow string, a, b *results.Iterations) []Line {
 
 // part is what is compared of a job, or of one of its workflows.
 type part struct {
-	requests, failed uint64  // without the interrupted ones
+	requests, failed uint64  // not counting interrupted requests
 	untimed          uint64  // requests without a response time
 	timeouts         uint64  // requests without a response whose times are only lower bounds
 	rate             float64 // 0: not known
@@ -143,7 +143,7 @@ func whole(d *results.Document) part {
 func partOf(d *results.Document, w *results.Workflow) part {
 	p := part{requests: w.OK + w.Failed + w.Unknown, failed: w.Failed + w.Unknown, times: &w.Latency}
 	p.untimed, p.timeouts = untimed(w.Requests, w.Causes, &w.Latency), w.Unknown
-	if w.NotSent == nil { // the oldest files have no other figure of a workflow than its p99
+	if w.NotSent == nil { // the oldest files have only the p99 of a workflow
 		p.requests, p.untimed, p.times = 0, 0, &results.Quantiles{P99: w.P99}
 	}
 	if d.Series != nil {
@@ -172,7 +172,7 @@ func stepOf(d *results.Document, workflow string, s *results.Step) part {
 }
 
 // untimed returns how many requests have no response time. Results without measured totals have times for refused
-// connections, but those say nothing either.
+// connections, but those times say nothing about the target.
 func untimed(requests uint64, causes []results.Cause, times *results.Quantiles) uint64 {
 	var unconnected uint64
 	for _, c := range causes {
@@ -224,8 +224,8 @@ func (p *part) rangeOf(f *results.TimeFigure) *results.Range {
 	return r
 }
 
-// relative returns the change from a to b as a share of a. Its interval is combined from those of both values by the
-// method of variance estimates recovery (Zou and Donner, Statistics in Medicine 2008), on a logarithmic scale.
+// relative returns the change from a to b as a share of a. Its interval is combined from the intervals of both values
+// by the method of variance estimates recovery (Zou and Donner, Statistics in Medicine 2008), on a logarithmic scale.
 func relative(a, b *float64, inA, inB []float64) *Change {
 	if a == nil || b == nil || *a <= 0 || *b <= 0 {
 		return nil
@@ -241,7 +241,7 @@ func relative(a, b *float64, inA, inB []float64) *Change {
 	return c
 }
 
-// difference returns the interval of b - a from those of a and b.
+// difference returns the interval of b - a from the intervals of a and b.
 func difference(a, lowA, highA, b, lowB, highB float64) (low, high float64) {
 	hypot := func(x, y float64) float64 { return math.Sqrt(float64(x*x) + float64(y*y)) }
 	return b - a - hypot(b-lowB, highA-a), b - a + hypot(highB-b, a-lowA)

@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// simulated returns the result of a minute at 50/s. The response times are lognormal and times slower; requests fail
-// with the probability failing.
+// simulated returns the result of a minute at 50/s. The response times are lognormal, and are multiplied by slower.
+// Requests fail with the probability failing.
 func simulated(random *rand.Rand, slower, failing float64) *results.Document {
 	course, all := series.New(series.Config{Window: time.Second}), stats.Tally{}
 	for k := range int64(60) {
@@ -42,7 +42,7 @@ func simulated(random *rand.Rand, slower, failing float64) *results.Document {
 	}
 }
 
-// A change that is none is called clear about one time in 20 at most; a change that is there is found.
+// Equal systems are reported as clearly different at most about one time in 20, and a real change is found.
 func TestOnlyRealChangesAreClear(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	clear := map[string]int{}

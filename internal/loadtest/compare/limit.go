@@ -65,7 +65,8 @@ type Verdict struct {
 	Undecided []string // The data does not suffice for these limits.
 }
 
-// defaultLimit applies unless a limit is about the errors of the whole job, because refusals are quick.
+// defaultLimit applies unless a limit is about the errors of the whole job. Without it, a target that refuses requests
+// quickly would pass limits on response times.
 var defaultLimit = Limit{Text: "error_rate > +0%, which applies unless you give another", Figure: "error_rate"}
 
 // Judge applies limits to the comparison. A limit on a tag, or on a step that several workflows have, applies to each

@@ -25,7 +25,7 @@ func TestAWarmUpHidesNoChange(t *testing.T) {
 	require.Contains(t, note, "The warm-up of 5s is left out")
 	require.False(t, undecided)
 
-	before.Measured = nil // as an older version has written it
+	before.Measured = nil // as an earlier version has written it
 	require.NotContains(t, Of(before, after).Text(), "543")
 	_, undecided = Note(before, after)
 	require.True(t, undecided)

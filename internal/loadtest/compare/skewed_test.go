@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// High quantiles are known much better on one side: a few slow requests more would raise them far.
+// The interval of a high quantile is asymmetric: a few more slow requests would raise the quantile far.
 func TestSkewedIntervalsKeepTheirSides(t *testing.T) {
 	p99 := func(value, low, high float64) *results.Document {
 		return &results.Document{Latency: results.Quantiles{

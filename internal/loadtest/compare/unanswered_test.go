@@ -58,7 +58,7 @@ func TestRequestsWithoutAResponseMayExceedALimit(t *testing.T) {
 	}
 }
 
-// The released version has passed this run, whose service refuses all connections after 4.5 of 8 s.
+// The last release passed this run, although its service refuses all connections after 4.5 of 8 s.
 func TestAReleasedResultOfACrashPassesNoComparison(t *testing.T) {
 	crashed, err := results.Read("../../../testdata/released/ce261851/results.json")
 	require.NoError(t, err)

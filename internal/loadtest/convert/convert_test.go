@@ -134,7 +134,7 @@ func TestACurlCommandCanComeFromAFileOfWindows(t *testing.T) {
 	}
 }
 
-func TestWhatCurlCannotPassOnIsSaid(t *testing.T) {
+func TestCurlOptionsThatCannotBeConvertedAreReported(t *testing.T) {
 	file, err := Curl("curl --proxy http://127.0.0.1:3128 -F 'title=Sea' --limit-rate 1k http://127.0.0.1/a "+
 		"http://127.0.0.1/b -c jar -u ann", "", "")
 
@@ -340,7 +340,7 @@ func TestOptionsAreReadLikeCurlDoes(t *testing.T) {
 	}
 }
 
-// The files of a command are where the command is, those of a job beside it.
+// A curl command names files relative to its working directory, but a job names them relative to the job file.
 func TestFilesAreNamedFromTheFolderOfTheJob(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.Mkdir("jobs", 0o700))

@@ -19,7 +19,7 @@ import (
 type command struct {
 	request
 	folder  string // folder of the job file; "": the working directory
-	stdin   string // what the shell gives to curl
+	stdin   string // curl's standard input, if the command line provides it
 	address string
 	data    []data
 	query   []string
@@ -186,7 +186,7 @@ func setsFlag(name string) func(c *command, _ string) error {
 	}
 }
 
-// addHeaderLine adds a header: "Name: value", "Name;" for an empty one, "Name:" to leave it out, and "@FILE".
+// addHeaderLine adds a header: "Name: value", "Name;" for an empty value, "Name:" to leave it out, and "@FILE".
 func (c *command) addHeaderLine(line string) error {
 	if name, isFile := strings.CutPrefix(line, "@"); isFile {
 		text, err := c.read(name)
@@ -237,7 +237,7 @@ func (c *command) hasHeader(name string) bool {
 	return slices.ContainsFunc(c.headers, func(h load.Header) bool { return strings.EqualFold(h.Name, name) })
 }
 
-// defaultHeader adds a header that curl sends unless the command says otherwise, wherever that stands in it.
+// defaultHeader adds a header that curl sends unless an option anywhere in the command overrides it.
 func (c *command) defaultHeader(name, value string) {
 	leaves := func(left string) bool { return strings.EqualFold(left, name) }
 	if !c.hasHeader(name) && !slices.ContainsFunc(c.left, leaves) {

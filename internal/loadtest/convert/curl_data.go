@@ -69,7 +69,7 @@ func (c *command) addData(value string, how content) error {
 	return nil
 }
 
-// read returns the content of a file, or what the shell gives to curl.
+// read returns the content of a file, or of curl's standard input.
 func (c *command) read(name string) (string, error) {
 	if name == "-" {
 		if c.stdin == "" {

@@ -22,7 +22,7 @@ type given struct {
 }
 
 // The options of curl are written as in "o/output=": with the short name, if there is one, and with a '=' if they need
-// a value. The others are switches that "no-" turns off.
+// a value. Options without '=' are switches that "no-" turns off.
 const (
 	// silentOptions concern what curl prints and stores, how often it tries, and what it does for other protocols.
 	silentOptions = `
@@ -81,7 +81,7 @@ const (
 	noSuchLogin = "job files have basic and bearer authentication"
 )
 
-// options are all options of curl by their long names, and shorts those with a short one.
+// options has all options of curl by their long names, and shorts has them by their short names.
 var options, shorts = func() (byName map[string]*option, byLetter map[byte]*option) {
 	byName, byLetter = map[string]*option{}, map[byte]*option{}
 	add := func(written string, o option) {
@@ -131,7 +131,7 @@ func findOption(name string) (*option, error) {
 	return nil, fmt.Errorf("--%s: may be --%s", name, strings.Join(alike, " or --"))
 }
 
-// arguments are those of a curl command while they are read.
+// arguments are the arguments of a curl command while they are read.
 type arguments struct {
 	rest  []string
 	given []given

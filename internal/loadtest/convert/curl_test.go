@@ -64,7 +64,7 @@ var (
 	agent   = regexp.MustCompile(`^curl/[0-9.]+$`)
 )
 
-// ServeHTTP notes a request without what differs from one time to the next, or only offers another protocol.
+// ServeHTTP records a request. It omits headers that differ between runs, or that only offer another protocol.
 func (e *echo) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	text := string(body)

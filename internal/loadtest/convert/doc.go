@@ -9,8 +9,8 @@
 //	Postman   converts a collection
 //
 // What cannot be converted is named in a comment of the job file, and never guessed. For descriptions and collections
-// that holds by construction: they are read as a tree that records which fields were used (node), and all others are
-// reported. With a target, no request goes anywhere else.
+// that holds by construction: they are read as a tree that records which fields were used (node), and all other fields
+// are reported. With a target, no request goes anywhere else.
 //
 //simvet:outside it reads files of users, and forwards their requests
 package convert

@@ -30,7 +30,7 @@ type job struct {
 	notes              []string
 	shared             bool // the requests are workflows that share the rate
 	common             []load.Header
-	requests           []request // of one user, one after another, unless they share the rate
+	requests           []request // the steps of one user, unless they share the rate
 	leftOut            int       // requests at the end for which the job has no room
 	firstLeftOut       string
 	variables          redact.Variables  // for the credentials of the source
@@ -232,5 +232,5 @@ func unicodeEscape(character string) string {
 	return fmt.Sprintf(`\u%04x`, r)
 }
 
-// literal marks what would be a placeholder in a request.
+// literal escapes text that would otherwise be a placeholder in a request.
 func literal(text string) string { return strings.ReplaceAll(text, "${", "${!") }

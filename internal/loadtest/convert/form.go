@@ -22,7 +22,7 @@ func (r *request) setParts(parts []part) {
 	r.removeHeader("Content-Type") // the original header names the boundary of the original body
 }
 
-// setForm sends a URL-encoded form. As in Postman, the fields of one name follow the first of them.
+// setForm sends a URL-encoded form. As in Postman, fields with the same name are grouped at the first of them.
 func (r *request) setForm(parts []part) {
 	first := map[string]int{}
 	for i, p := range slices.Backward(parts) {
@@ -120,8 +120,8 @@ func (c *command) addPart(value string) error {
 	return nil
 }
 
-// addFile adds a part with the content of a file. What the shell gives to curl is written into the job file, and so is
-// a text with placeholders in it, which the job would replace.
+// addFile adds a part with the content of a file. Curl's standard input is inlined in the job file. So is a file that
+// contains text like placeholders, which the job would otherwise replace.
 func (c *command) addFile(name string, file partContent) error {
 	text, err := c.read(file.data)
 	isTemplate := err == nil && strings.Contains(text, "${") && utf8.ValidString(text)
@@ -143,7 +143,7 @@ func (c *command) addFile(name string, file partContent) error {
 	return nil
 }
 
-// written returns a part in YAML, whose content stands under key.
+// written returns a part in YAML, with its content under key.
 func (p partContent) written(key, content string) string {
 	if key == "text" && p.kind == "" && !p.hasFileName {
 		return content

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// HAROptions select what of a recording is taken over.
+// HAROptions select which parts of a recording are converted.
 type HAROptions struct {
 	Host     string // the only host whose requests are converted; "": the first request's host
 	Target   string // where all requests go; "": where they were recorded
@@ -54,7 +54,7 @@ type entry struct {
 		ViaServiceWorker bool `json:"_fetchedViaServiceWorker"`
 	}
 
-	followed bool     // The response belongs to the request to which this one was redirected.
+	followed bool     // The response belongs to the request to which this entry was redirected.
 	missing  string   // the part of the request that is not recorded
 	notes    []string // comments for the entry's step
 }
@@ -175,7 +175,7 @@ func followRedirects(entries []entry) (joined []entry) {
 	return joined
 }
 
-// leadsToNewID reports whether the next request follows a redirect to a path with an ID that this one does not have.
+// leadsToNewID reports whether the next request follows a redirect to a path with an ID that e does not have.
 func (e *entry) leadsToNewID(next *entry) bool {
 	isRedirect := func(e *entry) bool { return e.Response.Status/100 == 3 }
 	from, err := url.Parse(e.Request.URL)
@@ -242,7 +242,7 @@ func (e *entry) setCookies() (all []*http.Cookie) {
 	return all
 }
 
-// choose returns the requests to one host, and the others' hosts with their numbers of requests.
+// choose returns the requests to one host, and the other hosts with their numbers of requests.
 func choose(entries []entry, host string) (chosen []entry, others []string) {
 	hostOf := func(e *entry) string {
 		u, err := url.Parse(e.Request.URL)

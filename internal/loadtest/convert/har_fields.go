@@ -95,8 +95,8 @@ var (
 	formBody     = regexp.MustCompile(`^[^\s=<{]+=[^\n]*\n?$`)
 )
 
-// bodyFields returns the fields of a body, in their order. Its form is recognized by its text: clients often declare
-// another one.
+// bodyFields returns the fields of a body, in their order. The format is recognized by the text, because clients often
+// declare a wrong content type.
 func bodyFields(body, resource string) []field {
 	switch {
 	case json.Valid([]byte(body)):
@@ -186,7 +186,7 @@ func isIDName(name string) bool {
 	return len(words) > 0 && slices.Contains([]string{"id", "ids", "uuid", "slug", "pk"}, words[len(words)-1])
 }
 
-// mayIdentify reports whether a field may have an ID. One that is named like "seats" has a count.
+// mayIdentify reports whether a field may have an ID. A field with a plural name such as "seats" has a count instead.
 func (f field) mayIdentify() bool {
 	isPlural := strings.HasSuffix(f.name, "s") && !strings.HasSuffix(f.name, "ss")
 	return f.inPath || f.inList || isIDName(f.name) || !isPlural
@@ -206,7 +206,7 @@ func entityOf(name, parent string) string {
 	return strings.TrimRight(key, "s")
 }
 
-// plurals has endings with those of their singulars. The first one that matches applies.
+// plurals pairs plural endings with their singular endings. The first pair that matches applies.
 var plurals = [][2]string{
 	{"people", "person"}, {"children", "child"}, {"movies", "movie"}, {"cookies", "cookie"}, {"caches", "cache"},
 	{"statuses", "status"}, {"ies", "y"}, {"sses", "ss"}, {"xes", "x"}, {"ches", "ch"}, {"shes", "sh"}, {"ss", "ss"},

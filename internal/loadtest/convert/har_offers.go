@@ -64,7 +64,7 @@ func (e *entry) creates() bool {
 	return strings.EqualFold(e.Request.Method, http.MethodPost) && e.Response.Status < http.StatusBadRequest
 }
 
-// offersOf returns the values of a response. Of equal values, the one with the simplest place is first.
+// offersOf returns the values of a response. Among equal values, the value with the simplest place comes first.
 func offersOf(e *entry, resource string) (all []offer) {
 	for _, c := range e.setCookies() {
 		place := "cookie: " + quote(c.Name)

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// A responder returns a response for entryOf that has a token, beside others that next returns.
+// A responder returns a response for entryOf that contains token, among other tokens that next returns.
 type responder func(token string, next func() string) string
 
 // pageWith escapes the token as a real template does.
@@ -60,7 +60,7 @@ func TestARecordingTakesTheNewTokenFromTheNextResponse(t *testing.T) {
 		return b
 	}
 	forms := []func() string{
-		func() string { return "0" + base64.StdEncoding.EncodeToString(bytes()) }, // with escapes only at times
+		func() string { return "0" + base64.StdEncoding.EncodeToString(bytes()) }, // only some of these need escapes
 		func() string { return fmt.Sprintf("%.4x-0000-4000-8000-%.6x", bytes(), bytes()) },
 	}
 	for name, respond := range responders(t) {

@@ -115,7 +115,8 @@ func (w *stepWriter) addReferer(header, value string) {
 	w.current.addHeader(header, value)
 }
 
-// addCookies adds those cookies of a Cookie header that no earlier response has set. The job's jar sends the others.
+// addCookies adds the cookies of a Cookie header that no earlier response has set. The job's cookie jar sends the
+// remaining cookies.
 func (w *stepWriter) addCookies(header, list string) {
 	if !w.complete && len(w.steps) > 0 {
 		return
@@ -141,7 +142,7 @@ func (w *stepWriter) addCookies(header, list string) {
 	}
 }
 
-// addBody adds a body. A form may have been recorded by its fields. One with files is multipart, whatever the type
+// addBody adds a body. A form may have been recorded by its fields. A form with files is multipart, whatever the type
 // says.
 func (w *stepWriter) addBody(e *entry, resource string) {
 	r, sent := w.current, &e.Request.PostData
@@ -181,12 +182,12 @@ func (w *stepWriter) addBody(e *entry, resource string) {
 	}
 }
 
-// fill returns a recorded text with its fields as a text of a job file.
+// fill converts a recorded text for a job file, and replaces its fields by placeholders where needed.
 func (w *stepWriter) fill(text string, fields []field) string {
 	var out strings.Builder
 	done := 0
 	for _, f := range fields {
-		if f.start < done || f.value == "" { // a field may be within one that is replaced
+		if f.start < done || f.value == "" { // a field may lie within a field that was replaced
 			continue
 		}
 		if placeholder, ok := w.placeholderOf(f); ok {
@@ -224,7 +225,7 @@ func (w *stepWriter) placeholderOf(f field) (string, bool) {
 // substitute converts recorded text for a job file: known values become placeholders, and the rest is escaped.
 func (w *stepWriter) substitute(text string) string { return substituteAll(text, w.substitutions) }
 
-// substituteAll does not search the placeholders that it has inserted.
+// substituteAll applies all substitutions to a text. It does not search the placeholders that it has inserted.
 func substituteAll(text string, all []substitution) string {
 	for i, s := range all {
 		if len(s.value) > len(text) {
@@ -246,7 +247,7 @@ func substituteAll(text string, all []substitution) string {
 	return literal(text)
 }
 
-// splitAtWord splits a text where it has a word that is no part of a longer one.
+// splitAtWord splits a text at each occurrence of word as a whole word.
 func splitAtWord(text, word string) (parts []string) {
 	start := 0
 	for from := 0; ; {

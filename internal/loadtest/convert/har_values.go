@@ -31,7 +31,7 @@ type responses struct {
 	// ids has the IDs, which match only where a request names the same entity. An entry is nil if a request had the ID
 	// before any response.
 	ids      map[reference]*responseValue
-	sent     strings.Builder // A value that a request had before does not come from a response.
+	sent     strings.Builder // The requests so far. A value that they had does not come from a response.
 	names    map[string]bool
 	provided map[int]int // the number of used values, by step
 }
@@ -165,7 +165,7 @@ func (rs *responses) add(v *responseValue, isNew bool) {
 
 func isNoDigit(r rune) bool { return r < '0' || r > '9' }
 
-// provide lets steps provide the values that later ones use. It returns what to tell the user.
+// provide makes steps provide the values that later steps use. It returns what to tell the user.
 func (rs *responses) provide(steps []request) string {
 	count := 0
 	for _, v := range rs.given {

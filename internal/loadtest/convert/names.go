@@ -47,11 +47,11 @@ func nameOf(target string) string {
 
 var notInEnv = regexp.MustCompile(`[^A-Za-z0-9_]+`)
 
-// envNames gives environment variables to the things that the user must supply. No two share one.
+// envNames assigns a distinct environment variable to each thing that the user must supply.
 type envNames struct {
 	byID  map[string]string
 	taken map[string]bool
-	all   []string // those that must be set, in the order of their first use
+	all   []string // the variables that must be set, in the order of their first use
 }
 
 // of returns the variable for an id, which the user must set.
@@ -63,7 +63,7 @@ func (e *envNames) of(id, wanted string) string {
 	return name
 }
 
-// reserve returns the variable for an id: the wanted one, if that is a valid name and still free.
+// reserve returns the variable for an id. It is named wanted, if that is a valid name and still free.
 func (e *envNames) reserve(id, wanted string) string {
 	if e.byID == nil {
 		e.byID, e.taken = map[string]string{}, map[string]bool{}

@@ -25,7 +25,7 @@ const (
 // A nil node is a missing field: its accessors return zero values.
 type node struct {
 	kind     kind
-	key      string // in an object; the index in a list; the file name of a root
+	key      string // the key in an object, the index in a list, or the file name of a root
 	scalar   string // a string, number or boolean as it is written
 	parent   *node
 	children []*node

@@ -138,7 +138,7 @@ func (p *parser) fromYAML(from *yaml.Node, depth int) (*node, error) {
 	return n, nil
 }
 
-// fromMapping reads a mapping with those that it merges by "<<". Its own keys take precedence.
+// fromMapping reads a mapping, and the mappings that it merges by "<<". Its own keys take precedence.
 func (p *parser) fromMapping(from *yaml.Node, depth int) (*node, error) {
 	n := &node{kind: kindObject}
 	var merged []*node
@@ -172,7 +172,7 @@ func (p *parser) fromMapping(from *yaml.Node, depth int) (*node, error) {
 // jsonNumber matches the numbers of JSON that are short enough for exact arithmetic.
 var jsonNumber = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,399})(\.[0-9]{1,400})?([eE][+-]?[0-9]{1,3})?$`)
 
-// scalarOf converts a scalar of YAML to one of JSON. What JSON has no type for, such as a date, is a string as written.
+// scalarOf converts a YAML scalar to a JSON scalar. What JSON has no type for, such as a date, is a string as written.
 func scalarOf(from *yaml.Node) *node {
 	switch from.ShortTag() {
 	case "!!null":

@@ -15,8 +15,9 @@ import (
 // has the address of a system that real users use.
 const defaultTarget = "http://127.0.0.1:8080"
 
-// OpenAPI converts the description of an API, version 2.0 (Swagger) to 3.1, in YAML or JSON. Its operations take turns.
-// The path is that of the file, whose neighbors it may refer to. All requests go to the target, or to this machine.
+// OpenAPI converts the description of an API, version 2.0 (Swagger) to 3.1, in YAML or JSON. The job sends its
+// operations in turn. path is the path of the description, which may refer to files beside it. All requests go to the
+// target, or to this machine.
 func OpenAPI(data []byte, path, target string) (*File, error) {
 	a, err := readOpenAPI(data, path)
 	if err != nil {

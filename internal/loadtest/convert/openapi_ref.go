@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// files holds the files of a description, and resolves its references. Only those that a request needs are followed.
+// files holds the files of a description, and resolves its references. It follows only the references that a request
+// needs.
 type files struct {
 	parser
 	main    string  // path of the first file
@@ -83,7 +84,7 @@ func (f *files) find(ref *node) (*node, error) {
 	return n, nil
 }
 
-// file returns the root of a file that another one names.
+// file returns the root of a file that another file names.
 func (f *files) file(from *node, name string) (*node, error) {
 	if name == "" {
 		return from, nil

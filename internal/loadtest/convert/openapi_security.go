@@ -14,7 +14,7 @@ func (a *api) authorize(m *message, operation *node) {
 		if !a.isSwagger {
 			schemes = a.root.field("components").field("securitySchemes")
 		}
-		name := needed.take().key // its scopes are those of the user's token
+		name := needed.take().key // the user's token determines the scopes
 		scheme := a.files.resolve(schemes.field(name))
 		if problem := a.addCredentials(m, name, scheme); problem != "" {
 			scheme.take()

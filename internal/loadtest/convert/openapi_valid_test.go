@@ -29,7 +29,7 @@ type describer struct {
 
 func pick[T any](d describer, from ...T) T { return rapid.SampledFrom(from).Draw(d.T, "choice") }
 
-// maybe sets a keyword in one of four schemas.
+// maybe sets a keyword with a probability of one in four.
 func (d describer) maybe(schema object, keyword string, from ...any) {
 	if pick(d, false, false, false, true) {
 		schema[keyword] = pick(d, from...)
@@ -134,7 +134,7 @@ func (d describer) parameter(name, in string) object {
 	return p
 }
 
-// description returns one with a single operation, which has a parameter or a body.
+// description returns a description with a single operation, which has a parameter or a body.
 func (d describer) description() (path string, text []byte) {
 	path, operation := "/a", object{"responses": object{"200": object{"description": "OK"}}}
 	switch in := pick(d, "path", "query", "header", "cookie", typeForm, typeJSON, typeJSON, typeJSON); in {
@@ -173,7 +173,7 @@ func TestRequestsValidateAgainstTheirDescription(t *testing.T) {
 		file, err := OpenAPI(text, "api.json", "")
 		require.NoError(t, err, "%s", text)
 		if strings.Contains(strings.ReplaceAll(comments(file), "not taken over (invalid", ""), "not taken over") {
-			continue // it says that the request may not be valid
+			continue // the job file says that the request may not be valid
 		}
 		validated++
 		doc, err := openapi3.NewLoader().LoadFromData(text)

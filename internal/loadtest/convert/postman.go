@@ -33,7 +33,7 @@ func Postman(data []byte, target string) (*File, error) {
 	p.job.name = cmp.Or(collection.field("info").field("name").text(), "collection")
 	p.job.name = literal(textfmt.Shorten(p.job.name, jobspec.MaxName))
 	p.addFolder(collection, inherited{})
-	for _, entry := range collection.peek("variable").items() { // A request may have a secret where no name says so.
+	for _, entry := range collection.peek("variable").items() { // A request may use a secret under a harmless name.
 		if name, value := entry.peekText("key"), entry.peekText("value"); redact.IsCredential(name, value) {
 			p.job.known = append(p.job.known, redact.Variable{Name: name, Value: value})
 		}

@@ -36,7 +36,7 @@ type run struct {
 }
 
 // write changes the shared variable. On package transport other tasks may run before and after, as on other cores. In a
-// World that is no interleaving point.
+// World, write is not a point at which tasks can switch.
 func (r *run) write() {
 	runtime.Gosched()
 	r.shared++
@@ -180,7 +180,7 @@ func TestAWorldFindsTheRacesOfTransportAndNoOthers(t *testing.T) {
 }
 
 // If a World finds one of these races, remove its limit from docs/testing/limits.md.
-func TestAWorldMissesTheRacesThatItsPageNames(t *testing.T) {
+func TestAWorldMissesTheRacesThatTheManualListsAsLimits(t *testing.T) {
 	for name, p := range limitPrograms() {
 		t.Run(name, func(t *testing.T) {
 			p.requireRaceOnTransport(t)

@@ -49,7 +49,7 @@ func (c *chaos) storedJobs() map[string]gate.StoredJob {
 	return byName
 }
 
-// judgeCounts compares the three accounts of every job.
+// judgeCounts compares the counts of every job in the client's result, in the ledger and at the target.
 func (c *chaos) judgeCounts() {
 	stored, counts := c.storedJobs(), c.target.counts()
 	states, exact := map[string]int{}, 0

@@ -12,14 +12,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// team is a team of the policy. The names of its clients and jobs begin with its own.
+// team is a team of the gates' policy. The names of its clients and jobs begin with the team's name.
 type team struct {
 	name    string
-	clients []string // the flags with their tokens
+	clients []string // for each client, the flags with its token
 }
 
-// newTeams returns five teams with twenty clients. Their sizes differ, so that the shares would, too, if jobs started
-// in the order of their submission or clients took turns.
+// newTeams returns five teams with twenty clients. The teams differ in size, so their shares of the started jobs would
+// differ too if the gate scheduled by order of submission or by client, instead of by team.
 func newTeams(token func(client string) string) (teams []*team) {
 	for i, size := range []int{7, 4, 3, 3, 3} {
 		t := &team{name: fmt.Sprintf("team%c", 'A'+i)}
@@ -63,8 +63,8 @@ func (c *chaos) tryAsStranger(job *chaosJob) {
 	}
 }
 
-// isRefused fails the test if a team can use the job of another one. It returns false if no gate has answered, or none
-// has the job's result yet.
+// isRefused fails the test if a team can use the job of another team. It returns false if no gate has responded, or
+// none has the job's result yet.
 func (c *chaos) isRefused(stranger *team, command string, job *chaosJob) bool {
 	output, code := c.launch(command, job.id, stranger.clients[0]).end()
 	if code == 0 || jobName.MatchString(output) || strings.Contains(output, "had ended before") {
@@ -73,7 +73,7 @@ func (c *chaos) isRefused(stranger *team, command string, job *chaosJob) bool {
 	return strings.Contains(output, "neither of the same team nor an operator")
 }
 
-// listsOwnJobs fails the test if a team's list has a job of another one. It returns false if it has no job at all.
+// listsOwnJobs fails the test if a team's list has a job of another team. It returns false if the list is empty.
 func (c *chaos) listsOwnJobs(of *team, command string) bool {
 	output, _ := c.launch(command, "--limit", "1000", of.clients[0]).end()
 	names := jobName.FindAllStringSubmatch(output, -1)
@@ -83,8 +83,8 @@ func (c *chaos) listsOwnJobs(of *team, command string) bool {
 	return len(names) > 0
 }
 
-// judgePrivacy repeats the attempts when the faults have ended: now a gate must answer each of them. They are on a job
-// whose result its own team can fetch, if it has one.
+// judgePrivacy repeats the commands of other teams when the faults have ended: now a gate must respond to each. The
+// commands are about a job whose result its own team can fetch, if there is such a job.
 func (c *chaos) judgePrivacy() {
 	time.Sleep(time.Minute) // until one gate leads, and has written the results
 	judged := 0
@@ -111,7 +111,7 @@ func (c *chaos) judgePrivacy() {
 }
 
 const (
-	// maxUnfairness is by how much a team's share may differ from an equal one, as a part of that.
+	// maxUnfairness is by how much a team's share may differ from an equal share, as a fraction of the equal share.
 	maxUnfairness = 0.1
 	// minTurns is how many jobs of each team must start, on average, to judge shares: a few jobs more or less mean
 	// nothing.
@@ -148,8 +148,8 @@ func (c *chaos) judgeShares() {
 	}
 }
 
-// unfairness returns the greatest distance of a team's number of jobs from their mean, as a part of the mean. judged is
-// false if there are too few.
+// unfairness returns the greatest distance of a team's number of jobs from the mean, as a fraction of the mean. judged
+// is false if there are too few jobs.
 func unfairness(started []int) (worst float64, judged bool) {
 	sum := 0
 	for _, n := range started {

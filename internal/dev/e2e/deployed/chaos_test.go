@@ -23,13 +23,13 @@ import (
 // clients of several teams run one job after another.
 type chaos struct {
 	*fleet
-	ledger string    // in etcd; empty: the only gate has a file
-	end    time.Time // of the faults; jobs that wait are cancelled then
+	ledger string    // the ledger in etcd; empty: there is one gate, whose ledger is a file
+	end    time.Time // when the faults end; jobs that wait are cancelled then
 	teams  []*team
 
 	mu       sync.Mutex
 	jobs     []*chaosJob
-	attempts int // of teams to see the jobs of others
+	attempts int // how often teams have tried to see the jobs of other teams
 }
 
 // chaosJob is what its client knows about a job.
@@ -46,9 +46,9 @@ func TestChaosWithOneGate(t *testing.T) { playChaos(t, 1) }
 
 func TestChaosWithThreeGates(t *testing.T) { playChaos(t, 3) }
 
-// playChaos compares at the end, for every job, what its client was told, what the ledger says and what the target
-// counted. No team may have seen a job of another one, and all must have had the same share of the cluster. The
-// variable CHAOS says for how long there are faults.
+// playChaos runs jobs under faults. At the end it compares, for every job, what its client was told, what the ledger
+// says and what the target counted. No team may have seen a job of another team, and all teams must have had the same
+// share of the cluster. The environment variable CHAOS says how long the faults last.
 func playChaos(t *testing.T, gates int) {
 	c := &chaos{fleet: newFleet(t)}
 	lasts, err := time.ParseDuration(cmp.Or(os.Getenv("CHAOS"), "1m"))
@@ -123,8 +123,8 @@ workflows:
   - {name: steady, rate: 10/s, duration: %[2]ds, http: {url: /%[1]s, timeout: 2s}}
 `
 
-// runJobs is one client of a team, which submits a job as soon as its last one has ended. Another client of the team
-// follows each job, and cancels one of four while it runs.
+// runJobs is one client of a team, which submits a job as soon as its previous job has ended. Another client of the
+// team follows each job, and cancels one job in four while it runs.
 func (c *chaos) runJobs(of *team, client int) {
 	own, colleague := of.clients[client], of.clients[(client+1)%len(of.clients)]
 	for n := 0; time.Now().Before(c.end); n++ {
@@ -158,7 +158,7 @@ func (c *chaos) runJobs(of *team, client int) {
 	}
 }
 
-// submitJob submits a job. If the answer is lost, it looks for the job in the list.
+// submitJob submits a job. If the response is lost, it looks for the job in the list.
 func (c *chaos) submitJob(job *chaosJob, join string, seconds int) {
 	defer func() { job.submitted = time.Now() }()
 	output, code := c.run(fmt.Sprintf(chaosJobFile, job.name, seconds), "--detach", join).end()

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// client is a command that ends by itself, on a machine that no other one uses meanwhile.
+// client is a command that ends by itself, on a machine that no other command uses meanwhile.
 type client struct {
 	*cluster.Node
 	f       *fleet
@@ -28,7 +28,7 @@ type client struct {
 	written []byte
 }
 
-// machines guards the fields clients and idle of fleets.
+// machines guards the fields clients and idle of every fleet.
 var machines sync.Mutex
 
 // launchAt starts a command that talks with some gates. job is the content of /job.yaml, if it is not empty. The
@@ -119,8 +119,8 @@ func (c *client) result(code int, state string) *results.Document {
 	require.NoError(t, err, output)
 	require.Equal(t, state, r.State, output)
 	require.Equal(t, code, r.ExitCode)
-	// Without an end, the totals are newer than the windows. A released client lacks some of the numbers.
-	// With steps, the reconciliation counts iterations.
+	// Skip the check in three cases. While a job runs, its totals are newer than its windows. A client of the last
+	// release lacks some of the numbers. With steps, the reconciliation counts iterations, not requests.
 	if isTerminal(state) && c.f.programs["run"] == "" && r.Iterations == nil {
 		require.NoError(t, audit.AddsUp(r), output)
 	}
@@ -158,7 +158,7 @@ func (c *client) loaded() *client {
 	return c
 }
 
-// maxTries is how often a command is started: it may give up while the gates are away.
+// maxTries is how often a command is started: it may give up while the gates are unreachable.
 const maxTries = 20
 
 // follow returns the result of a job when it has ended, and nil if no command gets one.

@@ -21,16 +21,16 @@ const (
 	workload   = "./testdata/workload"
 )
 
-// The exit codes of a whole and of an incomplete result.
+// The exit codes of a complete and of an incomplete result.
 const (
 	whole = exitcode.OK
 	lacks = exitcode.Incomplete
 )
 
-// lenient lets the exit code depend on what was lost only: a paused process sends and reports late.
+// lenient has thresholds under which only lost load affects the exit code: a paused process sends and reports late.
 const lenient = "thresholds: {send_lag_p99: 1m, not_started: 100%, unwindowed: 100%}\n"
 
-// event happens to some machines.
+// event is a fault or a restart that happens to some machines.
 type event func(nodes ...*cluster.Node)
 
 func each(do func(*cluster.Node)) event {
@@ -58,12 +58,12 @@ type fleet struct {
 	*cluster.Cluster
 	t        *testing.T
 	target   *target
-	programs map[string]string // by command, if it is not this version's
+	programs map[string]string // the program for a command, such as "gate", that runs another version
 	nodes    map[string]*cluster.Node
-	args     map[string][]string // of the nodes
+	args     map[string][]string // arguments, by node
 	gates    []string            // their addresses
 	managers map[string][]string // their addresses, by datacenter
-	clients  int                 // that were started
+	clients  int                 // the number of clients that were started
 	idle     []*cluster.Node     // machines for clients
 }
 
@@ -76,7 +76,7 @@ func newFleet(t *testing.T) *fleet {
 	}
 }
 
-// machine returns the machine of a node. It adds one that is new.
+// machine returns the machine of a node, and adds it if it is new.
 func (f *fleet) machine(name string) *cluster.Node {
 	if f.nodes[name] == nil {
 		f.nodes[name] = f.Add(name)
@@ -132,8 +132,9 @@ func (f *fleet) startWorker(dc, name string, more ...string) {
 		more...)...)
 }
 
-// startDatacenters starts in each a manager "dc-a" and the workers "dc-a-w1" and "dc-a-w2" with two cores. A workflow
-// with three has a shard on each worker, and leaves a core for one that takes over.
+// startDatacenters starts, in each datacenter such as dc-a, a manager "dc-a" and the workers "dc-a-w1" and "dc-a-w2"
+// with two cores each. A workflow with three cores then has a shard on each worker, and leaves one core free for a
+// successor.
 func (f *fleet) startDatacenters(names ...string) {
 	for _, dc := range names {
 		f.startManager(dc, dc)
@@ -157,11 +158,11 @@ func (f *fleet) startEtcd() string {
 			"--listen-peer-urls", "http://0.0.0.0:2380", "--initial-advertise-peer-urls", "http://"+name+":2380",
 			"--listen-client-urls", "http://0.0.0.0:2379", "--advertise-client-urls", "http://"+name+":2379")
 	}
-	time.Sleep(3 * time.Second) // until one leads
+	time.Sleep(3 * time.Second) // until a leader is elected
 	return "etcd://" + strings.Join(endpoints, ",") + "/windtunnel"
 }
 
-// leader returns the name of the only gate that knows a job. The others must name it.
+// leader returns the name of the only gate that knows a job. The other gates must name it as the leader.
 func (f *fleet) leader(job string) string {
 	f.t.Helper()
 	leaders := slices.DeleteFunc(slices.Clone(f.gates), func(gate string) bool {

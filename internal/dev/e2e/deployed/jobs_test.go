@@ -47,7 +47,7 @@ func TestWhatClientsDoWithJobs(t *testing.T) {
 	require.Positive(t, r.Requests, "what was measured is kept")
 	require.Contains(t, r.Message, "interrupted")
 
-	// A gate that does not answer cannot confirm a cancellation, but the user does not have to wait for it.
+	// A gate that does not respond cannot confirm a cancellation, but the user does not have to wait for it.
 	job = f.run(steady(time.Hour, "dc-a")).loaded()
 	f.nodes["gate"].Pause()
 	f.await(job.interrupt().Node, "(?s)interrupt again to stop waiting.*no (answer|response) from the gate")

@@ -20,7 +20,7 @@ import (
 // stopWithin lets a gate without a ledger finish its job when it shuts down.
 const stopWithin = 90 * time.Second
 
-// player plays a plan, and gathers the evidence.
+// player runs a plan, and gathers the evidence.
 type player struct {
 	*fleet
 	plan   plan.Plan
@@ -37,7 +37,7 @@ type player struct {
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// play plays a plan, and returns the evidence and what the command has printed.
+// play runs a plan, and returns the evidence and what the command has printed.
 func play(f *fleet, p plan.Plan) (_ oracle.Evidence, output string) {
 	const lead = 2 * time.Second // for the nodes to connect, and for faults before the time 0
 	r := &player{fleet: f, plan: p, over: make(chan struct{}), evidence: oracle.Evidence{Plan: p}}
@@ -90,7 +90,7 @@ func (r *player) startNodes() {
 			r.startGate(name, "--data", "/data")
 		case role == plan.Manager:
 			r.startManager(dc, name)
-			time.Sleep(200 * time.Millisecond) // The first one leads.
+			time.Sleep(200 * time.Millisecond) // The manager that starts first leads.
 		case role == plan.Worker && r.plan.Has(func(w plan.Workflow) bool { return w.Function }):
 			r.nodes[name].Start(workload, "-name", name, "-cores", "2", "-manager", strings.Join(r.managers[dc], ","))
 		case role == plan.Worker:
@@ -267,7 +267,8 @@ func (r *player) upstream(node string) (peers []*cluster.Node) {
 	return peers
 }
 
-// split splits links, and returns the function that heals them. Heal ends all splits, so that makes the others again.
+// split splits links, and returns the function that heals them. Cluster.Heal ends all splits, so that function then
+// restores the other splits.
 func (r *player) split(links cluster.Links) (heal func()) {
 	r.linking.Lock()
 	defer r.linking.Unlock()

@@ -19,7 +19,7 @@ import (
 // planTargetURL is on the machine of the test, which no fault hits.
 const planTargetURL = "http://test:8081"
 
-// maxQueueWait is the wait from which a target with a capacity refuses a request. So no response ends near the
+// maxQueueWait is the queueing time at which a target with a capacity refuses a request. So no response ends near the
 // timeout, where the log could not tell whether it has arrived in time.
 const maxQueueWait = 2.0
 

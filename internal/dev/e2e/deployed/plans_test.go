@@ -82,13 +82,13 @@ func checkExpectation(t *testing.T, want plan.Expectation, r *results.Document, 
 		assert.NotEmpty(t, l.Next, "nobody has run the remainder: %+v", l)
 	}
 	if want.Code == whole && len(want.Lost) == 0 {
-		handovers := float64(len(r.Lost)) // Each takes milliseconds, in which a request may be due.
+		handovers := float64(len(r.Lost)) // Each handover takes milliseconds, in which a request may be due.
 		assert.InDelta(t, r.Planned, r.Requests, handovers)
 		assert.Equal(t, received, r.Requests)
 	}
 }
 
-// lostWorkers leaves out those that have handed over their load.
+// lostWorkers returns the lost workers of a result, except for workers that have handed over their load.
 func lostWorkers(r *results.Document) (workers []string) {
 	for _, l := range r.Lost {
 		if !strings.Contains(l.Why, "it was asked to stop") {

@@ -25,7 +25,7 @@ func released(t *testing.T) string {
 	return program
 }
 
-// lastRelease is the release whose nodes work with these.
+// lastRelease identifies the previous release, whose nodes can run in one cluster with nodes of this version.
 const lastRelease = "cd3ad208"
 
 func TestNodesOfTheLastReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t)) }
@@ -55,8 +55,8 @@ workflows:
   - {name: buy, rate: 4/s, duration: 15s, steps: [{name: list, http: {url: /list}}, {name: pay, http: {url: /pay}}]}
 `
 
-// A cluster is upgraded node by node: each role must work with the others when only it runs the released version,
-// and when only it runs this one.
+// A cluster is upgraded node by node. So each role must work with the other roles both when it alone runs the released
+// version, and when it alone runs the current version.
 func worksWithOurs(t *testing.T, program string) {
 	play := func(name string, programs map[string]string, test func(*fleet)) {
 		t.Run(name, func(t *testing.T) {

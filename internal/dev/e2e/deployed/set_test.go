@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The target sees each change, also when the gate loses its power as soon as it has confirmed one.
+// The target sees each change, even if the gate loses its power right after it has confirmed the change.
 func TestTheRateOfAJobIsChanged(t *testing.T) {
 	f := newFleet(t)
 	f.startGate("gate", "--data", "/data")

@@ -19,7 +19,7 @@ func (c *client) completes(requests uint64) {
 	require.Empty(c.f.t, r.Lost)
 }
 
-// A gate that keeps its jobs ends while one runs and another waits, and when both have ended.
+// A gate with a ledger is stopped while one job runs and another waits, and again when both have ended.
 func TestAGateContinuesTheJobsInItsLedger(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -53,7 +53,7 @@ func TestAGateContinuesTheJobsInItsLedger(t *testing.T) {
 	}
 }
 
-// The manager that leads is killed in the middle of a job, and started again. Then the other one is shut down.
+// The leading manager is killed in the middle of a job, and started again. Then the new leader is shut down.
 func TestAnotherManagerLeads(t *testing.T) {
 	f := newFleet(t)
 	f.startGate("gate")
@@ -95,7 +95,8 @@ func TestAnotherGateLeads(t *testing.T) {
 	require.EqualValues(t, 600, f.target.total(), "each request was sent once, and counted once")
 }
 
-// Any of the ten servers may lose its power at any moment: the job ends, and its result explains what the target has.
+// Any of the ten servers may lose its power at any moment. The job must end, and its result must explain the requests
+// that the target has received.
 func TestTwelveNodesLosePower(t *testing.T) {
 	f := newFleet(t)
 	f.startTwelve()
@@ -112,7 +113,7 @@ func TestTwelveNodesLosePower(t *testing.T) {
 func TestARollingRestartLosesNothing(t *testing.T) { newFleet(t).restartsAll() }
 
 // restartsAll replaces every node under load, and checks that each request counts once. Within a datacenter it replaces
-// one node after the other. Nodes of other versions are replaced by nodes of this one: that is an upgrade.
+// one node after the other. Nodes of other versions are replaced by the current version, which is a rolling upgrade.
 func (f *fleet) restartsAll() {
 	f.startGate("gate", "--data", "/var/lib/windtunnel")
 	f.startDatacenters("dc-a", "dc-b")
@@ -127,7 +128,7 @@ func (f *fleet) restartsAll() {
 	}
 	for _, worker := range []string{"w1", "w2"} {
 		for _, dc := range []string{"dc-a", "dc-b"} {
-			f.startWorker(dc, dc+"-new-"+worker, "--cores", "2") // takes over what the old one hands over
+			f.startWorker(dc, dc+"-new-"+worker, "--cores", "2") // takes over the old worker's load
 		}
 		time.Sleep(time.Second)
 		f.shutDown("dc-a-"+worker, "dc-b-"+worker)

@@ -15,12 +15,12 @@ import (
 // targetURL is on the machine of the test, which no fault hits.
 const targetURL = "http://test:8080"
 
-// target answers every request at once, and counts the requests.
+// target responds to every request at once, and counts the requests.
 type target struct {
 	mu     sync.Mutex
 	byPath map[string]uint64
 	first  map[string]time.Time     // when the first request of a path arrived
-	begun  map[string]chan struct{} // closed then
+	begun  map[string]chan struct{} // closed when the first request of a path arrives
 }
 
 func newTarget(t *testing.T) *target {

@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// TestBalancer is a TCP load balancer without affinity. Its arguments are the backends. Its health check is passive: a
-// backend that accepts no connection costs one client its connection, and gets no further ones.
+// TestBalancer is a TCP load balancer without affinity. Its arguments are the backends. Its health check is passive: if
+// a backend accepts no connection, one client loses its connection, and the backend gets no further clients.
 func TestBalancer(t *testing.T) {
 	backends := need.Arguments(t)
 	listener, err := net.Listen("tcp", gatePort)

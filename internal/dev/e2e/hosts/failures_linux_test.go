@@ -105,8 +105,9 @@ var rows = []row{
 	},
 }
 
-// requireDelay checks a time of the manual at the target. A timeout counts from the last heartbeat before the fault,
-// so it may elapse earlier. Its effect needs a few messages and the next request, so it may be seen later.
+// requireDelay checks a delay that the manual states against the delay seen at the target. A timeout counts from the
+// last heartbeat before the fault, so it may elapse earlier. Its effect needs a few messages and the next request, so
+// it may be seen later.
 func (f *fleet) requireDelay(what string, got, least, most time.Duration) {
 	const earlier, later = 2 * time.Second, 2 * time.Second
 	f.t.Logf("%s after %v", what, got.Round(100*time.Millisecond))
@@ -161,7 +162,8 @@ func jobIsPartial(fail fault) func(*fleet) {
 	}
 }
 
-// outlastsTimeouts is the length of a job in which any timeout after an early fault would cost load.
+// outlastsTimeouts is a job length that is longer than every timeout, so that a timeout after an early fault would lose
+// load.
 const outlastsTimeouts = 45 * time.Second
 
 func costsNothing(fail fault, node string, lasts time.Duration) func(*fleet) {

@@ -18,7 +18,7 @@ import (
 const (
 	gatePort    = ":7400"
 	managerPort = ":7410"
-	gateWeb     = "127.0.0.1:7401" // on its host
+	gateWeb     = "127.0.0.1:7401" // the gate's web address, on its own host
 )
 
 // The nodes that every fleet has. The gate and the manager lead at first.
@@ -51,7 +51,7 @@ type fleet struct {
 	gates       []string            // their names
 	managers    map[string][]string // their names, by datacenter
 	gateAddress string              // the value of --gate
-	jobs        int                 // that were started
+	jobs        int                 // the number of jobs that were started
 }
 
 func startFleet(t *testing.T, program string, s shape) *fleet {
@@ -143,7 +143,7 @@ func (f *fleet) launch(args ...string) *process {
 	return f.host("client").start(append(args, "--gate", f.gateAddress, f.join("client", "ann"))...)
 }
 
-// join returns the flag with a new token.
+// join returns the command-line flag with a new token for a node.
 func (f *fleet) join(role, name string) string {
 	token, err := f.authority.NewToken(role, name, 365*24*time.Hour)
 	require.NoError(f.t, err)

@@ -38,7 +38,7 @@ func TestFailuresBetweenHosts(t *testing.T) {
 		return
 	}
 	var running sync.WaitGroup
-	var starting sync.Mutex // spreads the starts, which need most of the CPU time
+	var starting sync.Mutex // staggers the starts of fleets, which need most of the CPU time
 	slots := make(chan struct{}, maxFleets)
 	for _, c := range allTrials() {
 		slots <- struct{}{}

@@ -17,7 +17,7 @@ import (
 )
 
 // kernel gives the unchanged programs of a host a wrong wall clock, and a disk that hangs. A seccomp filter passes
-// their system calls for these to the test.
+// their clock and sync system calls to the test.
 type kernel struct {
 	listener int
 
@@ -44,7 +44,7 @@ type response struct {
 	flags uint32
 }
 
-// intercept applies to the processes that the host starts from now on.
+// intercept installs the seccomp filter for the processes that the host starts from now on.
 func (h *host) intercept() {
 	const load, equals, result = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, unix.BPF_JMP | unix.BPF_JEQ, unix.BPF_RET
 	filter := []unix.SockFilter{
@@ -120,14 +120,14 @@ func (k *kernel) sync(call notification) {
 	k.ioctl(unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&proceed))
 }
 
-// setClock makes the host's wall clock jump to a time ahead of the right one.
+// setClock makes the host's wall clock jump ahead of the true time.
 func (h *host) setClock(ahead time.Duration) {
 	h.kernel.mu.Lock()
 	defer h.kernel.mu.Unlock()
 	h.kernel.ahead = ahead
 }
 
-// hangDisk blocks each fdatasync until release is called. The test fails if there was none.
+// hangDisk blocks each fdatasync until release is called. The test fails if no fdatasync was blocked.
 func (h *host) hangDisk() (release func()) {
 	k := h.kernel
 	k.mu.Lock()

@@ -58,7 +58,7 @@ func newNetwork(t *testing.T, roundTrip time.Duration) *network {
 	return n
 }
 
-// host returns the first host of a name. It adds one if the name is new.
+// host returns the first host of a name. It adds a host if the name is new.
 func (n *network) host(name string) *host {
 	if n.names[name] == nil {
 		n.setName(name, n.addHost())

@@ -31,12 +31,13 @@ type model struct {
 	name    string
 	maxRuns int
 	run     func(s Schedule, seed uint64) [2]Log
-	// guide, if set, is a cheaper model that predicts which seeds are worth a run. Its results explain nothing.
+	// guide, if set, is a cheaper model that predicts which seeds are worth a run. Its results do not count as
+	// explanations of a real run.
 	guide *model
 }
 
-// steadySeeds is the number of seeds under which each side keeps its estimates, such as its retransmission timeout.
-// Such a seed means the same in both simulators, although they ask different numbers of questions.
+// steadySeeds is the number of seeds under which each side keeps its TCP estimates, such as its retransmission timeout,
+// constant. These seeds mean the same in both simulators, although the two make different numbers of choices.
 const steadySeeds = 1000
 
 type steadyChooser struct {
@@ -78,7 +79,8 @@ type observation struct {
 	bounded   bounds
 }
 
-// bounds says whether a simulated time was at most the real one, and whether one was at least that.
+// bounds has two bits: whether some simulated time was at most the real time, and whether some was at least the real
+// time.
 type bounds uint8
 
 const below, above bounds = 1, 2
@@ -103,7 +105,8 @@ func (o *observation) String() string {
 		slices.Min(o.simulated).Round(time.Millisecond), slices.Max(o.simulated).Round(time.Millisecond))
 }
 
-// unexplained runs the model until it has produced all that a real run has seen. It returns what is left.
+// unexplained runs the model until it has produced all that a real run has seen. It returns the observations that the
+// model has not produced.
 func (m model) unexplained(r realRun) (left []*observation) {
 	for from := range Side(2) {
 		for n := range r.Messages[from] {
@@ -111,7 +114,7 @@ func (m model) unexplained(r realRun) (left []*observation) {
 			left = append(left, &observation{message: message{from, n}, fate: fate, at: at})
 		}
 	}
-	var predictions []*[2]Log // by seed; nil when it is used
+	var predictions []*[2]Log // by seed; nil once the seed has been run
 	for i := 0; i < m.maxRuns && len(left) > 0; i++ {
 		seed := uint64(i)
 		if m.guide != nil {

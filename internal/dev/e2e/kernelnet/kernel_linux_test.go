@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// maxJitter is far below the shortest retransmission timeout. A run with more is not judged.
+	// maxJitter is far below the shortest retransmission timeout. A run with more jitter is not judged.
 	maxJitter      = 30 * time.Millisecond
 	confirmingRuns = 3
 	recorded       = 12 // runs
@@ -26,10 +26,11 @@ const (
 // trial is a schedule without a verdict.
 type trial struct {
 	Schedule
-	differences map[message]int // the number of real runs in which a model has not explained each
+	differences map[message]int // by message: in how many real runs a model has not explained it
 }
 
-// trials has a scaled keep-alive, and at the level full also the default one.
+// trials returns the schedules to run. They have a shortened keep-alive; at the level full, every second schedule has
+// the default keep-alive.
 func trials() (all []trial) {
 	for i := range need.AtFull(6, 100) {
 		keepAlive := 2 * time.Second
@@ -62,8 +63,9 @@ func runAllOnKernel(t *testing.T, all []trial) []realRun {
 	return runs
 }
 
-// A run that has measured a delay is repeated. It measures only at its timers and packets, so a difference from a model
-// needs control runs: a delay hits another message each time, and a mistake of the model hits the same one.
+// A run that has measured a delay of the machine is repeated. A run measures delays only at its timers and packets, so
+// it may miss some, and a difference from a model needs control runs: a delay hits another message each time, while a
+// mistake of the model hits the same message.
 func TestModelsCoverTheKernel(t *testing.T) {
 	need.RealTime(t)
 	link, err := newHost(addresses[Client], func() error { return nil })

@@ -22,7 +22,7 @@ func (s Side) Other() Side { return 1 - s }
 // Schedule describes one run. Its arrays are indexed by Side, and its moments count from the start.
 type Schedule struct {
 	KeepAlive time.Duration // also the timeout of a handshake
-	Latency   time.Duration // of one direction
+	Latency   time.Duration // one way
 	Listens   [2]time.Duration
 	Begins    [2]time.Duration // when the first message is sent
 	Interval  [2]time.Duration // between two messages

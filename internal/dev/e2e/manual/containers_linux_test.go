@@ -141,7 +141,8 @@ func (m containerModule) repeats(t *testing.T, path string, times int) {
 	require.Len(t, counts, 1)
 }
 
-// sparesRealEngine names a listener of its own as the engine, in each way that testcontainers knows.
+// sparesRealEngine checks that a search never contacts a real Docker engine. It configures a listener of its own as the
+// engine, in each way that testcontainers knows.
 func (m containerModule) sparesRealEngine(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -55,14 +55,14 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	t.Run("getting-started.md", func(t *testing.T) { adopt(t, environment) })
 }
 
-// newModule returns the folder of a module without requirements, for a page that begins in the reader's own.
+// newModule returns the folder of a module without requirements, for a page that starts in the reader's own module.
 func newModule(t *testing.T, name string) string {
 	folder := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "go.mod"), []byte("module "+name+"\n\ngo 1.26\n"), 0o600))
 	return folder
 }
 
-// oldService is a module with an old Go version, and an older release of a module that windtunnel requires.
+// oldService is a module with an old Go version, and an earlier release of a module that windtunnel requires.
 const oldService = "internal/dev/e2e/manual/testdata/service"
 
 // adopt follows "Getting started" in oldService, whose requirements may gain only the module with assertions.
@@ -168,7 +168,7 @@ func steady(output string) string {
 }
 
 // outside returns the environment of a user's go command: no workspace, no network. It keeps the module cache and the
-// build flags: with others, all dependencies would be compiled again.
+// build flags: if they changed, all dependencies would be compiled again.
 func outside(t *testing.T) []string {
 	t.Helper()
 	// go test has fetched only what this package's test needs; the command needs more modules.

@@ -121,7 +121,7 @@ func (b bank) findsLostUpdate(t *testing.T) {
 	require.Contains(t, printed, "identical")
 }
 
-// sparesRealServer gives the simulated Redis the port of a real listener.
+// sparesRealServer gives the simulated Redis the port of a real listener, which the search must never contact.
 func (b bank) sparesRealServer(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 	if err == nil {
 		commandFolder, err = os.MkdirTemp("", "manual")
 	}
-	// The plain run needs another build of each package, so only the guides have it.
+	// A search's run with plain go test needs another build of each package, so only the tests of the guides enable it.
 	if err := errors.Join(err, os.Setenv("WINDTUNNEL_NO_PLAIN", "true")); err != nil {
 		panic(err)
 	}

@@ -18,10 +18,10 @@ import (
 // recipe is what the report of a bug of examples/programs must have.
 type recipe struct {
 	message   string // message is a part of the failure's message.
-	statement string // statement is the beginning of one that is shown, after its client.
+	statement string // statement is the beginning of a statement that the report shows after its client.
 }
 
-// programRecipes has them by the name that follows TestBug and TestFixed.
+// programRecipes has the recipes by the name that follows TestBug and TestFixed.
 var programRecipes = map[string]recipe{
 	"StaleRead":        {"the standby does not have it", "test INSERT INTO notes"},
 	"Promotion":        {"confirmed notes are lost", "test INSERT INTO notes"},
@@ -96,7 +96,7 @@ func TestProgramsHaveTheirBugsAndNoOthers(t *testing.T) {
 }
 
 // findRecipes requires that a search of at most 100 runs finds and explains each bug. A search does not end at a
-// failure, so shorter ones come first.
+// failure, so shorter searches are tried first.
 func findRecipes(t *testing.T, s exampleCopy, names []string, base int) {
 	left := slices.Clone(names)
 	for _, runs := range []int{4, 12, 36, 100} {

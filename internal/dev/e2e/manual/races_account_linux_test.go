@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-func TestTheShopAccountsForEachEndOfALibrary(t *testing.T) {
+func TestRacesAccountsForEachRunOfTheLibraryService(t *testing.T) {
 	need.Full(t)
 	_, windtunnel := copyLibrary(t)
 	printed := windtunnel(1, "races", "ends.yaml", "--seeds=1", "--shrink=0", "--skip=:", "--json", "--", ".")
@@ -39,7 +39,7 @@ func TestTheShopAccountsForEachEndOfALibrary(t *testing.T) {
 	require.Regexp(t, `set aside: .* failed only in a reused cluster .* throttled`, printed)
 }
 
-func TestTheShopRunsTheMailsAndSecretsOfALibrary(t *testing.T) {
+func TestRacesHandlesTheMailsAndSecretsOfTheLibraryService(t *testing.T) {
 	_, windtunnel := copyLibrary(t)
 	printed := windtunnel(1, "races", "notes.yaml", "--node=post.test", "--node=idle.test", "--seeds=1", "--shrink=0",
 		"--run=bill,bill$|burn,burn$|reveal,reveal$", "--", ".")

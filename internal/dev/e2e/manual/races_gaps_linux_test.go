@@ -11,7 +11,7 @@ import (
 )
 
 // The service ignores that its mail fails.
-func TestTheShopNamesAHostWithoutAStandIn(t *testing.T) {
+func TestRacesNamesAHostWithoutAStandIn(t *testing.T) {
 	need.Full(t)
 	_, windtunnel := copyLibrary(t)
 	printed := windtunnel(0, "races", "notes.yaml", "--seeds=1", "--run=bill,bill$", "--", ".")
@@ -30,7 +30,7 @@ func init() {
 }
 `
 
-func TestTheShopNamesWhatItsOrdersHaveNotCompared(t *testing.T) {
+func TestRacesNamesWhatItsOrdersHaveNotCompared(t *testing.T) {
 	need.Full(t)
 	folder, windtunnel := copyLibrary(t)
 	const job = "name: numbers\ntarget: http://localhost:8080\n" +

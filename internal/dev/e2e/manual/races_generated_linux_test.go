@@ -24,7 +24,8 @@ import (
 // takes an advisory lock. All statements then conflict, so the search tries every order: it is brute force.
 const conflictingColumn = "no_advisory_lock"
 
-// These prepare the JSON of a handler. For brute force, each command of Redis follows a write without an effect.
+// These replacers prepare the JSON of a handler. For brute force, each command of Redis follows a write without an
+// effect.
 var (
 	reduced    = strings.NewReplacer()
 	bruteForce = strings.NewReplacer("spare", conflictingColumn, "REDIS ", `REDIS DEL nothing\n`)
@@ -50,7 +51,7 @@ var generatedStatements = []string{
 	"UPDATE parent SET m = VALUE! WHERE id = ID AND spare IS NULL",
 }
 
-// These have races within one statement, which only the deferred commits of PostgreSQL show.
+// These statements have races within one statement, which only the deferred commits of PostgreSQL show.
 var compoundStatements = []string{
 	"UPDATE a SET n = (SELECT max(n) + VALUE! FROM a) % 997 WHERE id = ID AND spare IS NULL",
 	"INSERT INTO child (n, spare) SELECT ID, NULL WHERE (SELECT count(*) FROM child) < 3",
@@ -59,7 +60,7 @@ var compoundStatements = []string{
 	"SELECT id AS spare FROM b ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED",
 }
 
-// The final keys cannot be read without the search noticing, so each write returns the value that it has found. A
+// The test cannot read the final keys without the search noticing, so each write returns the value that it has found. A
 // semicolon separates requests.
 var redisStatements = []string{
 	"REDIS GET kID",
@@ -111,7 +112,7 @@ CREATE VIEW state AS SELECT concat_ws(' ', (SELECT sum(n * id * id) FROM a), (SE
 // generatedServer is a database for generated services. The search must not recognize readState as a read.
 type generatedServer struct {
 	example, module, driver, source, setup, schema, readState string
-	journeys                                                  int      // at night
+	journeys                                                  int      // the number of journeys in the nightly run
 	dialect                                                   []string // pairs for a strings.Replacer
 	with, statements                                          []string
 }
@@ -178,7 +179,7 @@ func onSQLite(mode string) generatedServer {
 	return g
 }
 
-// These keep their cursor open until the handler ends.
+// These statements keep their cursor open until the handler ends.
 var cursorStatements = []string{"OPEN SELECT n AS spare FROM a", "OPEN SELECT n AS spare FROM b"}
 
 // generatedHandler is the type handler of testdata/generated.

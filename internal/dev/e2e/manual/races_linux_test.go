@@ -57,7 +57,7 @@ func TestTheShopHasTheRaceOfTheGuide(t *testing.T) {
 }
 
 // The service has a cookie, a provided ID, a file and a second program. Its findings pass through the commands of a CI.
-func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
+func TestRacesFindsTheRacesOfTheTicketService(t *testing.T) {
 	need.Full(t)
 	need.Postgres(t)
 	s := copyShop(t)
@@ -111,7 +111,7 @@ func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
 }
 
 // The service is in Python, and finds PostgreSQL on its localhost.
-func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
+func TestRacesFindsTheRacesOfAFlaskService(t *testing.T) {
 	need.Full(t)
 	const python = "/usr/bin/python3"
 	needFlask(t)
@@ -155,7 +155,7 @@ func copyLibrary(t *testing.T) (folder string, windtunnel func(wantCode int, nam
 	}
 }
 
-func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
+func TestRacesFindsTheRacesOfTheLibraryService(t *testing.T) {
 	folder, windtunnel := copyLibrary(t)
 	printed := windtunnel(1, "races", "journey.yaml", "--node=post.test", "--seeds=1", "--shrink=0", "--", ".")
 	require.Contains(t, printed, "remind,remind: wrong data in post.test (calls)")
@@ -190,7 +190,7 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 	require.Contains(t, windtunnel(0, "verify", files[0]), "fixed\n  all 6 distinct orders")
 }
 
-func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
+func TestRacesJudgesTheControlCasesOfTheLibraryService(t *testing.T) {
 	need.Full(t)
 	folder, windtunnel := copyLibrary(t)
 	races := func(wantCode int, args ...string) string {
@@ -230,7 +230,7 @@ func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
 	require.Contains(t, races(3, "crash.yaml", "--", "."), "the shelf has collapsed")
 }
 
-func TestTheShopRunsTheDerivedGroupsOfALibrary(t *testing.T) {
+func TestRacesSearchesTheDerivedGroupsOfTheLibraryService(t *testing.T) {
 	need.Full(t)
 	folder, windtunnel := copyLibrary(t)
 	printed := windtunnel(1, "races", "derived.yaml", "--node=post.test", "--seeds=1", "--shrink=0",

@@ -50,8 +50,8 @@ func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) 
 type realServer struct {
 	start    func(*testing.T) (source string)
 	reset    string
-	first    []generatedHandler // All orders of these must be run.
-	journeys int                // generated ones, at night
+	first    []generatedHandler // All orders of these handlers must be run.
+	journeys int                // the number of generated journeys in the nightly run
 }
 
 var realServers = map[string]realServer{
@@ -78,7 +78,7 @@ func compareWithRealServer(t *testing.T, server generatedServer, native realServ
 	var service realService
 	var complete, outcomes int
 	for _, handlers := range journeys {
-		// Each handler is paired with itself and the next one. Other groups may need further steps first.
+		// Each handler is paired with itself and with the next handler. Other groups may need further steps first.
 		var names []string
 		for i := range 2*len(handlers) - 1 {
 			names = append(names, handlerName(i/2)+","+handlerName((i+1)/2))

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// search is races for any program. The words have the flags, the two dashes and the beginning of the command.
+// search runs windtunnel races on any program. words has the flags, "--" and the beginning of the program's command.
 func (s sqliteService) search(wantCode int, words string, args ...string) string {
 	const command = "races journey.yaml --seed=1 --seeds=1 --for=1h --shrink=0 "
 	return s.run(wantCode, slices.Concat(strings.Fields(command+words), args)...)

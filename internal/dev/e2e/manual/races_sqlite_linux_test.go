@@ -48,7 +48,7 @@ func (s sqliteService) run(wantCode int, args ...string) string {
 	return string(printed)
 }
 
-// races takes the arguments of the service as one text.
+// races runs windtunnel races. service has the arguments of the service as one string.
 func (s sqliteService) races(wantCode int, service string, flags ...string) string {
 	return s.run(wantCode, slices.Concat(strings.Fields("races -v journey.yaml --seed=1 --seeds=1 --for=1h --shrink=0"),
 		flags, strings.Fields("-- /usr/bin/python3 app.py "+service))...)
@@ -84,7 +84,8 @@ func TestRacesJudgesAServiceOnSQLite(t *testing.T) {
 	}
 }
 
-// Each announcement takes virtual time, so this transaction outlasts a busy timeout that a real one never meets.
+// Announcing each statement to the host takes virtual time, so this transaction outlasts a busy timeout that it would
+// never reach on a real machine.
 func TestRacesDoesNotBlameSQLiteForItsOwnDelays(t *testing.T) {
 	need.Full(t)
 	printed := newSQLiteService(t, "load").races(3, "app.db wal 0.1", withSQLite, "--orders=0", "--seeds=2")

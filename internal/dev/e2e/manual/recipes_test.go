@@ -19,7 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// shop is where the load tests of the pages go: a target, the same with TLS, and a gate that is not started yet.
+// shop is where the load tests of the manual go: a target, the same target with TLS, and a gate that is not started
+// yet.
 type shop struct {
 	folder         string
 	environment    []string
@@ -139,7 +140,7 @@ func (s *shop) newCluster(t *testing.T) {
 		"windtunnel worker", "windtunnel worker --manager "+manager,
 		"go run ./examples/checkout", "checkout -manager "+manager,
 		"--program ./examples/checkout", "--program "+filepath.Join(s.folder, "bin", "checkout"),
-		"> +10%", "> +100000%", // two runs of a second differ by more
+		"> +10%", "> +100000%", // two runs of one second may differ by more than 10 %
 	)
 }
 
@@ -151,7 +152,7 @@ func freeAddress(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-// times are the durations of load, which is a second long here.
+// times matches the durations of load, which adapted shortens to one second.
 var times = regexp.MustCompile(`((?:--for|duration:|/s:|\d:) ?)\d+[sm]\b`)
 
 // adapted returns a command or a file with the addresses of the shop, and with short times.

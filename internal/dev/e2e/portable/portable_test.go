@@ -108,7 +108,7 @@ func TestWritesGoToACopy(t *testing.T) {
 	require.NoDirExists(t, module+"/writes/left")
 }
 
-// newClosedFolder returns the folder at which the tests of package escapes aim.
+// newClosedFolder returns the protected folder that the tests of package escapes try to change.
 func newClosedFolder(t *testing.T) string {
 	folder := filepath.Join(t.TempDir(), "closed")
 	require.NoError(t, os.CopyFS(folder, fstest.MapFS{"kept": {Data: []byte("kept")}, "inner/kept": {}}))

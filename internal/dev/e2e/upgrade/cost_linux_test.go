@@ -24,8 +24,9 @@ var release = flag.String("release", previous, "the released commit with which T
 // costSeeds is the number of runs of each scenario. The start of a process is then a small part of its CPU time.
 const costSeeds = 128
 
-// TestCostOfARun prints the CPU time of a run of the nine faults' scenarios, and its ratio to that of a release. Both
-// versions run a scenario at the same time and on the same core, so that the load of the machine affects both alike.
+// TestCostOfARun prints the CPU time of a run of the nine faults' scenarios, and its ratio to the CPU time of a
+// release. Both versions run a scenario at the same time and on the same core, so that the load of the machine affects
+// both alike.
 func TestCostOfARun(t *testing.T) {
 	need.Full(t)
 	need.Git(t, root, "rev-parse", "--verify", *release+"^{commit}") // sourceOf would only skip the test

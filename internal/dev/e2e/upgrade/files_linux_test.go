@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The module of testdata/writer is the folder backend of a repository.
+// A writer is a copy of testdata/writer, whose tests change files as a script tells them. Its module is in the folder
+// backend of a repository.
 const (
 	repository = "work/repository/"
 	shop       = repository + "backend/shop/"
@@ -130,7 +131,7 @@ func TestARunWithARefusalHasOnlyTheFailureThatCameBefore(t *testing.T) {
 	require.Contains(t, p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+bounds), "before the write")
 }
 
-func TestInPlaceNoRunFollowsADeadlockAndWhatItHasMovedIsKept(t *testing.T) {
+func TestAnInPlaceSearchStopsAfterADeadlockAndKeepsMovedFiles(t *testing.T) {
 	need.Compiler(t)
 	tmp := project{t: t, folder: t.TempDir()}
 	p := inModule(newWriter(t, present, plain), "FIRST=aside $SOURCE/key $TEMP/key", "CORRECT=1", "TMPDIR="+tmp.folder)

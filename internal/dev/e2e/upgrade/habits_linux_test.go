@@ -33,7 +33,7 @@ type outcome struct {
 
 func habits() string { return filepath.Join(root, "cmd", "windtunnel", "testdata", "habits") }
 
-// searchHabits searches a new copy of the module of everyday habits.
+// searchHabits searches a new copy of the module whose tests do things that ordinary tests commonly do.
 func searchHabits(t *testing.T, version, args string) outcome {
 	p := project{t, t.TempDir(), commandOf(t, version)}
 	p.copy(habits(), ".")
@@ -53,8 +53,8 @@ func searchHabits(t *testing.T, version, args string) outcome {
 	return o
 }
 
-// Each package of the module is one search. Add a package for each fault that ordinary tests have met.
-func TestHabitsKeepTheirVerdicts(t *testing.T) {
+// Each package of the module is one search. Add a package for each bug of windtunnel that ordinary tests have hit.
+func TestCommonTestPatternsKeepTheirVerdicts(t *testing.T) {
 	need.CC(t)
 	searches := []string{"-- ./saves", "./saves -no-such1"}
 	entries, err := os.ReadDir(habits())

@@ -42,8 +42,8 @@ var (
 
 // A detour is an indirect way to the files of a folder.
 type detour struct {
-	lines  string // with F for the folder
-	prefix string // of the files' paths, or "root-" for the operations of an os.Root
+	lines  string // lines of a script, with F for the folder
+	prefix string // prefix of the files' paths, or "root-" for the operations of an os.Root
 }
 
 var (
@@ -65,8 +65,8 @@ var (
 // A trial is a search of generated tests, during which the user edits files.
 type trial struct {
 	layout    layout
-	mounts    bool // The tests bind folders of the user elsewhere.
-	guardOnly bool // The search has no firewall.
+	mounts    bool // The tests bind-mount folders of the user elsewhere.
+	guardOnly bool // The search has no seccomp firewall, only the overlay's guard of files.
 	random    *rand.Rand
 }
 
@@ -231,7 +231,8 @@ func (tr trial) runAndKill(t *testing.T, search *exec.Cmd, edit func(step int)) 
 	return slices.Sorted(maps.Keys(homes))
 }
 
-// run returns the files that differ from those of a twin, which has had only the edits, and the result of runAndKill.
+// run returns the files that differ from a twin project, which has had the edits but no search, and the result of
+// runAndKill.
 func (tr trial) run(t *testing.T, version string, seed uint64) (harmed, homes []string) {
 	tr.random = rand.New(rand.NewPCG(seed, 0))
 	p, twin := newWriter(t, version, tr.layout), project{t: t, folder: t.TempDir()}
@@ -279,7 +280,7 @@ func TestAKilledSearchChangesNoFileAndLosesNoEdit(t *testing.T) {
 	}
 }
 
-// That release has had a hole of each kind, so it shows that the property can fail.
+// Release cd3ad208 had a bug of each kind, so it shows that the property can fail.
 func TestAKilledSearchOfcd3ad208HarmsFiles(t *testing.T) {
 	need.Full(t)
 	for name, tr := range map[string]trial{

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 	if scratch, err = os.MkdirTemp("", "windtunnel-upgrade-"); err != nil {
 		log.Fatal(err)
 	}
-	// The plain run needs another build of each package, and no seed decides what it finds.
+	// A search's run with plain go test needs another build of each package, and no seed decides what it finds.
 	if err := os.Setenv("WINDTUNNEL_NO_PLAIN", "true"); err != nil {
 		log.Fatal(err)
 	}
@@ -47,7 +47,8 @@ func mustRun(t *testing.T, folder, program string, args ...string) {
 	require.NoError(t, err, "%s", printed)
 }
 
-// sourceOf returns the folder of a version. The variable RELEASES may name a folder that has some, by their commits.
+// sourceOf returns the folder of a version. The variable RELEASES may name a folder with the sources of releases, each
+// in a folder named after its commit.
 func sourceOf(t *testing.T, version string) string {
 	if version == present {
 		return root

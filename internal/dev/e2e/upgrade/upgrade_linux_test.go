@@ -116,8 +116,8 @@ func TestAStoredFailureWithAnAimedCrashReplays(t *testing.T) {
 	require.Contains(t, out, "replayed: identical")
 }
 
-// Until 0a92090c, the key of a failure in a helper did not name its caller. A new version may also move the schedule,
-// so that the replay passes and only the search finds the failure.
+// In releases up to 0a92090c, the key of a failure in a helper does not name its caller. A new version may also change
+// the schedule, so that the replay passes and only the search finds the failure.
 func TestAFindingStaysAcceptedUnderANewKey(t *testing.T) {
 	need.Compiler(t)
 	const pattern, oldKey = "*-34-*.json", "depot_test.go:26"
@@ -229,7 +229,7 @@ func TestAnEarlierLibraryIsRefusedWithTheRemedy(t *testing.T) {
 	require.Contains(t, string(printed), "library from before the release "+previous+": upgrade it")
 }
 
-// This command compiles a standard library of its own.
+// The earlier command compiles a standard library of its own.
 func TestAnEarlierCommandFailsWithTheRemedy(t *testing.T) {
 	need.Full(t)
 	p := newProject(t, sample("module"), "0a92090c", present)

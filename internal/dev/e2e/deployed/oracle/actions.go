@@ -79,7 +79,7 @@ func (j *judge) checkChanges() {
 	if j.hasPool() { // Requests that wait for a connection have begun before the change.
 		from += plan.Timeout
 	}
-	if len(j.Log) == 0 || j.isDisturbed(d.At, from+0.5) { // A worker follows a change only after an outage.
+	if len(j.Log) == 0 || j.isDisturbed(d.At, from+0.5) { // During an outage, a worker cannot follow a change.
 		return
 	}
 	if d.Do == plan.Pause {

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
 )
 
-// This file has the rules of "What happened to every planned request" in docs/load/results.md, and those about the
+// This file has the rules of "What happened to every planned request" in docs/load/results.md, and the rules about the
 // amount of load.
 
 func (j *judge) checkCounts() {
@@ -27,7 +27,7 @@ func (j *judge) checkCounts() {
 		}
 		most += longest * (sum.RefusedSent + sum.UnknownAtMost + sum.Missing)
 	}
-	if r.Complete || !j.Plan.Has(func(w plan.Workflow) bool { return w.Users > 0 }) { // Lost users have no bound.
+	if r.Complete || !j.Plan.Has(func(w plan.Workflow) bool { return w.Users > 0 }) { // Lost users may send any number.
 		j.check("the result bounds what has arrived", len(j.Log) <= most,
 			"%d requests have arrived, and the result allows %d", len(j.Log), most)
 	}
@@ -77,8 +77,8 @@ func (j *judge) checkLoad() {
 		planned-float64(arrived) <= 0.01*max(planned, float64(len(j.Log))), "%d of %v iterations", arrived, planned)
 }
 
-// timeInIterations returns how long the users of a workflow have waited for responses. A function that has failed
-// takes as long as the earlier ones that have succeeded (docs/load/jobs.md).
+// timeInIterations returns how long the users of a workflow have waited for responses. A call of a Go function that has
+// failed takes as long as the earlier calls that have succeeded (docs/load/jobs.md).
 func (j *judge) timeInIterations(workflow int) (sum float64) {
 	type iteration struct {
 		end, took float64

@@ -4,5 +4,5 @@
 // times are in seconds since the command was started.
 //
 // [Judge] takes the [Evidence] of a run. Where the target's log cannot decide a rule, the rule does not apply. So a run
-// with several outages may end without a verdict, but not with a wrong one.
+// with several outages may end without a verdict, but not with a wrong verdict.
 package oracle

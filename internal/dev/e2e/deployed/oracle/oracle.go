@@ -16,22 +16,22 @@ type Evidence struct {
 	Plan   plan.Plan
 	Log    []Request
 	Done   []Done
-	Faults []plan.Fault // those that have begun, with the times that they have lasted
+	Faults []plan.Fault // the faults that have begun, with their real durations
 
-	Code        int // of `run`; -1 if a signal has ended it
+	Code        int // exit code of `run`; -1 if a signal has ended it
 	Ended       float64
 	Result      []byte // results.json; nil if there is none
-	CompareCode int    // with Plan.Compare
+	CompareCode int    // exit code of `compare`, with Plan.Compare
 }
 
 // Request is a line of the target's log. The judge joins the lines of one request, which has retries or redirects.
 type Request struct {
 	At, Took                  float64
 	Workflow, Step, Iteration string
-	Node                      string // that has sent it
+	Node                      string // the node that has sent the request
 	Target                    plan.Behavior
 
-	check plan.Check // of its workflow
+	check plan.Check // the check of the request's workflow
 }
 
 // Done is an action of the user with its outcome.
@@ -86,7 +86,7 @@ func Judge(e Evidence) []Finding {
 		j.check("results.json is JSON", err == nil, "%v", err)
 	}
 	j.checkEnd()
-	if e.Plan.FindRate { // The result is of one step of the search, and the log is of all.
+	if e.Plan.FindRate { // The result covers one step of the rate search, but the log covers all steps.
 		j.checkHighestRate()
 		return j.findings
 	}
@@ -108,7 +108,7 @@ func (j *judge) check(rule string, holds bool, format string, args ...any) {
 	}
 }
 
-// addRefused completes the log of a target that has crashed by the requests that were due afterwards.
+// addRefused adds to the log of a crashed target the requests that were due after the crash.
 func (j *judge) addRefused() {
 	crash, crashes := j.Plan.Crash()
 	if !crashes || len(j.Log) == 0 {
@@ -174,14 +174,14 @@ func recovered(f plan.Fault) float64 {
 	}
 }
 
-// outages returns the faults, without wrong clocks and some other kinds.
+// outages returns the faults, except for wrong clocks and the given kinds.
 func (j *judge) outages(except ...plan.FaultKind) []plan.Fault {
 	return slices.DeleteFunc(slices.Clone(j.Faults), func(f plan.Fault) bool {
 		return f.Kind == plan.Clock || slices.Contains(except, f.Kind)
 	})
 }
 
-// isDisturbed reports whether an outage, other than of some kinds, touches a period.
+// isDisturbed reports whether an outage overlaps a period. It ignores the given kinds of faults.
 func (j *judge) isDisturbed(from, until float64, except ...plan.FaultKind) bool {
 	return slices.ContainsFunc(j.outages(except...), func(f plan.Fault) bool {
 		return f.At <= until && recovered(f) >= from

@@ -8,7 +8,8 @@ import (
 
 // This file has the rules of docs/operating/outages.md.
 
-// freeFor returns for how long a fault costs nothing, or a negative time if it always may.
+// freeFor returns how long a fault may last without any effect on the result. It returns a negative time if even a
+// short fault may have an effect.
 func (j *judge) freeFor(f plan.Fault) float64 {
 	role, free := plan.RoleOf(f.Node), 10.0
 	isOfLink := f.Kind == plan.Split || f.Kind == plan.Deaf || f.Kind == plan.Mute
@@ -42,7 +43,7 @@ func (j *judge) checkOutage() {
 	rule, hasVerdict := "without faults there is a verdict", j.Code == 0 || j.Code == 1 || j.Code == cancelled
 	if len(outages) == 1 {
 		rule = "a short outage costs nothing"
-		for _, t := range r.Thresholds { // except for the time series, and for a rate after a late start
+		for _, t := range r.Thresholds { // A short outage may still leave gaps in the time series, or a rate undecided.
 			hasVerdict = hasVerdict || j.Code == 6 && (t.Name == "unwindowed" && t.Crossed || t.Undecided)
 		}
 	}
@@ -54,15 +55,16 @@ func (j *judge) checkOutage() {
 	j.check(rule, hasVerdict && len(r.Lost) == 0 && (isWhole || lacksValue), "the exit code is %d, with %+v", j.Code, r)
 }
 
-// outlastsCancellation reports whether measurements may have come after the gate's wait for those of a cancelled job.
+// outlastsCancellation reports whether measurements of a cancelled job may have arrived after the gate had stopped
+// waiting for them.
 func (j *judge) outlastsCancellation(f plan.Fault) bool {
-	const settle = 3 // for which the command waits after the job's end
+	const settle = 3 // seconds for which the command waits after the job's end
 	return f.Lasts > 5 && plan.RoleOf(f.Node) != plan.User && recovered(f) > j.Ended-settle
 }
 
 // checkRecovery requires that the rest of the first workflow runs when the nodes are back.
 func (j *judge) checkRecovery() {
-	const takeover = 18 // until another worker runs the load of a lost one
+	const takeover = 18 // seconds until another worker runs the load of a lost worker
 	w, state := j.Plan.Workflows[0], j.result.State
 	if len(j.Done) > 0 || w.Rate == 0 || j.Plan.Degrade || j.hasPool() || len(j.Log) == 0 ||
 		state != "COMPLETED" && state != "PARTIAL" {

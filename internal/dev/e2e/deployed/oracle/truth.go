@@ -14,8 +14,9 @@ import (
 // networkTime is what the simulated network adds to a response time.
 const networkTime = 0.002
 
-// truth is what the target's log says about a threshold. Each figure is written as a sum over requests that must be
-// below 0, so a request of which it is not known whether it counts widens the sum by its own term.
+// truth is what the target's log says about a threshold. The threshold is written as a sum with one term for each
+// request, and holds if the sum is below 0. low and high bound that sum: a request that may or may not count widens the
+// range by its term.
 type truth struct {
 	threshold plan.Threshold
 	low, high float64
@@ -25,7 +26,7 @@ type truth struct {
 
 func (t truth) canHold() bool { return t.low <= 1e-6 }
 
-// canBeCrossed is also true of a figure that was not measured.
+// canBeCrossed reports whether the threshold may be crossed. That includes a figure that was not measured.
 func (t truth) canBeCrossed() bool { return t.high >= -1e-6 || t.certain == 0 }
 
 func (t truth) String() string {
@@ -37,7 +38,7 @@ func (t truth) String() string {
 type view struct {
 	until   float64 // later requests do not count
 	settled float64 // requests that end later may have been interrupted
-	lost    int     // so many of the worst requests may have been lost
+	lost    int     // up to this many of the worst requests may have been lost
 }
 
 func wholeRun() view { return view{until: math.Inf(1), settled: math.Inf(1)} }

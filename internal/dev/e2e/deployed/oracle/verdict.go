@@ -78,7 +78,8 @@ func (j *judge) checkFailure() {
 	j.check("exit code 1 means that a threshold is crossed", isCrossed, "the job is %s: %v", j.result.State, truths)
 }
 
-// checkLines judges each threshold that a complete result has decided, since one of them is enough for the exit code.
+// checkLines judges each threshold that a complete result has decided. The exit code alone would not show a wrong
+// threshold, because one crossed threshold is enough to set it.
 func (j *judge) checkLines() {
 	if j.result.State != "COMPLETED" || !j.result.Complete {
 		return
@@ -105,7 +106,7 @@ func (j *judge) mayHaveEndedEarly(t plan.Threshold) bool {
 	}
 	for at := j.Log[0].At + abortDelay - 1; at < j.Ended; at += 0.25 {
 		v, sent := view{until: at, settled: at - 1}, t
-		sent.Figure = "requests" // If none of them has a response time, a limit on times does not hold.
+		sent.Figure = "requests" // If no request has a response time, a limit on times does not hold.
 		if j.truthOf(sent, v).certain > 0 && j.truthOf(t, v).canBeCrossed() {
 			return true
 		}
@@ -123,7 +124,7 @@ func (j *judge) checkComparison() {
 	isBad := func(r Request) bool { return r.Took >= plan.SlowTime || !r.hasTime() }
 	bad := j.count(func(r Request) bool { return r.At >= until && isBad(r) })
 	all := j.count(func(r Request) bool { return r.At >= from })
-	// A comparison needs confidence, so it may pass a share that is near 5 %.
+	// A comparison needs statistical confidence, so it may pass although somewhat more than 5 % of requests are slow.
 	j.check("compare passes only a target that is as fast as before", j.CompareCode != 0 || bad <= all/5,
 		"%d of %d requests were slow or had no response", bad, all)
 	isHealthy := j.count(func(r Request) bool { return r.Target != plan.Healthy }) == 0

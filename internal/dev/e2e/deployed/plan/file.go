@@ -45,7 +45,7 @@ func (p *Plan) String() string {
 	return string(data)
 }
 
-// The kinds of faults that can hit each role.
+// faultsOf returns the kinds of faults that can hit a role.
 func faultsOf(role Role) []FaultKind {
 	switch role {
 	case Gate:
@@ -57,7 +57,7 @@ func faultsOf(role Role) []FaultKind {
 	}
 }
 
-// Validate returns an error for a plan that cannot be played, or that the target's log could not judge.
+// Validate returns an error for a plan that cannot be run, or that cannot be judged from the target's log.
 func (p *Plan) Validate() error {
 	if n := len(p.Workflows); n < 1 || n > 2 {
 		return fmt.Errorf("it has %d workflows, must have 1 or 2", n)

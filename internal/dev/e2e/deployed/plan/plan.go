@@ -23,7 +23,7 @@ type Plan struct {
 	WarmUp     float64     `yaml:",omitempty"`
 	Degrade    bool        `yaml:",omitempty"` // no other worker takes over lost load
 	AcceptLost bool        `yaml:",omitempty"`
-	Lenient    bool        `yaml:",omitempty"` // late requests and late reports do not cost the verdict
+	Lenient    bool        `yaml:",omitempty"` // late requests and late reports do not prevent a verdict
 
 	// FindRate makes the thresholds the criteria of `run --find-rate`.
 	FindRate bool `yaml:",omitempty"`
@@ -51,17 +51,17 @@ type Workflow struct {
 	Pause       float64 `yaml:",omitempty"` // after an iteration
 	// Steps has the pause after each step. The steps of workflow "a" are "a1", "a2" and so on.
 	Steps []float64 `yaml:",omitempty,flow"`
-	// Function takes two steps in a Go function.
+	// Function runs a Go function with two steps in place of plain requests.
 	Function bool `yaml:",omitempty"`
 	After    bool `yaml:",omitempty"` // the workflow waits for "a"
 	// NeedsValue makes a workflow with After use a value from the response to "a".
 	NeedsValue bool `yaml:",omitempty"`
 }
 
-// Check is a key under `checks`. A healthy response meets each.
+// Check is a key under `checks` in a job file. A healthy response passes every check.
 type Check string
 
-// These checks have another outcome than all others, which reject the content of a response that is not the usual one.
+// These two checks are special. All other checks reject a response whose content is not the usual one.
 const (
 	CheckStatus Check = "status" // it also accepts the status 500
 	CheckTime   Check = "time"   // it rejects a response that takes MaxTime or longer
@@ -86,11 +86,11 @@ type Behavior string
 const (
 	Healthy Behavior = ""
 	Slow    Behavior = "slow"
-	Fails   Behavior = "fails"   // with status 500
+	Fails   Behavior = "fails"   // it responds with status 500
 	Busy    Behavior = "busy"    // it responds with status 503, which invites a retry
 	Garbles Behavior = "garbles" // it responds with status 203, and a body that reports an error
 	Moves   Behavior = "moves"   // it redirects to an address at which it does not move again
-	Hangs   Behavior = "hangs"   // until the client gives up
+	Hangs   Behavior = "hangs"   // it does not respond until the client gives up
 	Drops   Behavior = "drops"   // it closes the connection
 	Crashes Behavior = "crashes" // it refuses all connections from then on
 )
@@ -126,7 +126,7 @@ const (
 	Cancel    Verb = "cancel"
 	Pause     Verb = "pause"
 	Resume    Verb = "resume"
-	SetRate   Verb = "rate" // of workflow "a"
+	SetRate   Verb = "rate" // changes the rate of workflow "a"
 )
 
 // Action is what the user does, at a time since the start of the command.
@@ -139,7 +139,7 @@ type Action struct {
 // FaultKind is a kind of fault.
 type FaultKind string
 
-// The kinds of faults. Those of links hit the links toward the gate, and all links of the gate.
+// The kinds of faults. A link fault hits a node's links toward the gate. At the gate, it hits all links.
 const (
 	Kill      FaultKind = "kill"
 	PowerCut  FaultKind = "power"
@@ -196,8 +196,8 @@ func RoleOf(node string) Role {
 // Expectation is what a written plan must give, beyond what the oracle demands of each run.
 type Expectation struct {
 	Code int
-	// State is that of the result. With it, the result must also explain each request at the target, name the Lost
-	// workers, and have successors for them.
+	// State is the expected state of the result. If it is set, the result must also explain each request at the target,
+	// name the Lost workers, and have successors for them.
 	State  string   `yaml:",omitempty"`
 	Lost   []string `yaml:",omitempty,flow"` // the workers that are lost, other than by a handover
 	Prints []string `yaml:",omitempty"`
@@ -226,7 +226,7 @@ func (p *Plan) Nodes() (nodes []string) {
 	return slices.Concat([]string{"gate"}, nodes, []string{"user"})
 }
 
-// Calm returns when the last fault ends, of those that do.
+// Calm returns when the last fault ends. It ignores faults that never end.
 func (p *Plan) Calm() (at float64) {
 	for _, f := range p.Faults {
 		if !math.IsInf(f.Lasts, 1) {

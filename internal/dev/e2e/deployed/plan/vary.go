@@ -31,7 +31,7 @@ func (p *Plan) Vary(r *rand.Rand) Plan {
 
 func pick[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 
-// moment returns a time near one at which something begins or ends.
+// moment returns a time close to the beginning or the end of something in the plan.
 func (p *Plan) moment(r *rand.Rand) float64 {
 	moments := []float64{0, p.Workflows[0].Lasts, p.Workflows[0].Lasts * r.Float64()}
 	for _, a := range p.Actions {
