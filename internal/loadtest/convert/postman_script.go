@@ -20,7 +20,8 @@ func scriptOf(event *node) string {
 	return script.field("exec").joined("\n")
 }
 
-// addScript converts the statements of a test script that pass a value of the response on, and names the rest.
+// addScript converts the statements of a test script that store a value of the response in a variable, and lists the
+// other statements in a comment.
 func (p *postman) addScript(r *request, event, source string) {
 	if event != "test" {
 		if len(statements(source)) > 0 {
@@ -41,7 +42,7 @@ func (p *postman) addScript(r *request, event, source string) {
 	}
 }
 
-// Parts of the patterns for statements, which have no spaces but those between two words.
+// Building blocks of the regular expressions that match statements. A statement has spaces only between two words.
 const (
 	jsString = `(?:"[^"\\]*"|'[^'\\]*')`
 	jsName   = `[A-Za-z_$][\w$]*`
@@ -124,7 +125,7 @@ func statements(source string) (all []string) {
 // certainly a part of the response, are converted.
 type script struct {
 	pointers map[string]string // JSON pointers by the names of the variables that hold those parts of the response
-	provides []setting         // the names of Postman's variables, with their places
+	provides []setting         // the Postman variables that the script sets, each with the source of its value
 }
 
 // readScript returns what a script provides, and the statements that are not converted.
@@ -167,7 +168,7 @@ func (s *script) leaveBlock(before map[string]string) {
 	})
 }
 
-// convert reports whether it has understood a statement.
+// convert converts a statement, and reports whether it has understood the statement.
 func (s *script) convert(statement string) bool {
 	if found := declaration.FindStringSubmatch(statement); found != nil {
 		pointer, known := s.pointer(found[2])
@@ -215,7 +216,8 @@ func (s *script) pointer(expression string) (pointer string, known bool) {
 	return pointer, true
 }
 
-// forget drops all variables if a statement that is not understood may change one: they may refer to the same object.
+// forget drops all variables if a statement that is not understood may change any of them, because they may all refer
+// to the same object.
 func (s *script) forget(statement string) {
 	if onlyReads.MatchString(statement) || setter.MatchString(statement) {
 		return

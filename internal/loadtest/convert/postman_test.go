@@ -46,7 +46,7 @@ func TestACollectionWithALoginBecomesStepsOfAUser(t *testing.T) {
 	require.Equal(t, "http://127.0.0.1:7000/login?a=1", parse(t, file).Spec.Workflows[0].Target.URL)
 }
 
-func TestACollectionWithoutScriptsTakesTurns(t *testing.T) {
+func TestRequestsOfACollectionWithoutScriptsAreSentInTurn(t *testing.T) {
 	t.Setenv("base_url", "http://127.0.0.1:8080")
 	t.Setenv("apiToken", "s")
 	file, err := Postman([]byte(`{"info": {"name": "a"}, "variable": [{"id": "v", "value": 1}], "item": [
@@ -96,7 +96,7 @@ func convertItem(request, item, collection string) (*File, error) {
 	return Postman([]byte(`{`+collection+`"item": [{`+item+`"name": "a", "request": {`+request+`}}]}`), "")
 }
 
-func TestRequestsAreThoseOfPostmansRuntime(t *testing.T) {
+func TestRequestsMatchPostmansRuntime(t *testing.T) {
 	const (
 		variables = `"variable": [{"key": "n", "value": 42}, {"key": "empty", "value": ""},
 			{"key": "host-42", "value": "127.0.0.1"}, {"key": "inner", "value": "{{n}}"}],`

@@ -58,7 +58,8 @@ var (
 	inQueryName  = strings.NewReplacer("&", "%26", "#", "%23", "=", "%3D")
 )
 
-// addressOf returns a URL as one text. Where it is given in parts, Postman uses those and ignores raw.
+// addressOf returns a URL as one string. If the collection gives the URL in parts, Postman uses the parts and ignores
+// the field "raw".
 func addressOf(r *request, from *node) string {
 	if !from.is(kindObject) {
 		return from.text()

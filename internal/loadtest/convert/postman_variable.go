@@ -38,7 +38,8 @@ func newScope(variables *node) *scope {
 	}
 }
 
-// byKey indexes the enabled entries of a list, and leaves them unread. Version 2.0 has an id instead of a key.
+// byKey indexes the enabled entries of a list, without marking them as read. Version 2.0 of the collection format has
+// an id instead of a key.
 func byKey(list *node) map[string]*node {
 	entries := map[string]*node{}
 	for _, entry := range list.items() {
@@ -60,7 +61,7 @@ var variable = regexp.MustCompile(`\{\{[^{}]*\}\}`)
 
 func variableName(reference string) string { return reference[len("{{") : len(reference)-len("}}")] }
 
-// expand inserts the variables that have a value in the collection. The result is still a text of Postman.
+// expand inserts the variables that have a value in the collection. The result is still in Postman's syntax.
 func (s *scope) expand(text string) string {
 	for range maxVariableDepth {
 		size := len(text)
@@ -92,7 +93,7 @@ func (s *scope) expand(text string) string {
 	return text
 }
 
-// fill converts a text of the collection to one of the job file.
+// fill converts a text from Postman's syntax to the syntax of the job file.
 func (s *scope) fill(text string, at place) string {
 	return s.placeholders(s.expand(text), at, literal)
 }
@@ -110,7 +111,7 @@ func (s *scope) placeholders(text string, at place, escape func(string) string) 
 	return out.String() + escape(text[end:])
 }
 
-// dynamicVariables are those of Postman that a job can generate.
+// dynamicVariables are Postman's dynamic variables for which a job can generate values.
 var dynamicVariables = map[string]string{
 	"$guid": "${uuid()}", "$randomUUID": "${uuid()}", "$timestamp": "${now}", "$isoTimestamp": "${now.iso}",
 	"$randomInt": "${random.int(0,1000)}", "$randomBoolean": "${random.choice(true,false)}",
@@ -118,7 +119,8 @@ var dynamicVariables = map[string]string{
 	"$randomEmail": "user-${counter}@example.com", "$randomExampleEmail": "user-${counter}@example.com",
 }
 
-// namesSecret reports whether a variable is meant for a secret. Its value is not known, so any key counts.
+// namesSecret reports whether the name of a variable suggests a secret. The value is not known, so any name for a key
+// counts as a secret.
 func namesSecret(name string) bool {
 	return redact.IsSecretHeader(name) || strings.HasSuffix(strings.ToLower(name), "key")
 }

@@ -21,11 +21,13 @@ import (
 )
 
 const (
-	// maxRecordedBodies is the size of all bodies of requests in a recording. Quoted, they must fit into a job file.
+	// maxRecordedBodies limits the total size of the request bodies in a recording, which must fit into a job file
+	// after quoting.
 	maxRecordedBodies = 1 << 20
-	// maxRecordedResponse is how much of a response is kept. A job searches no more for its values.
+	// maxRecordedResponse is how many bytes of a response are kept. A running job searches no more than that for the
+	// values that it extracts.
 	maxRecordedResponse = 1 << 20
-	// maxDrainTime is how long the end of a recording waits for requests that are on their way.
+	// maxDrainTime is how long the end of a recording waits for requests in flight.
 	maxDrainTime = 2 * time.Second
 )
 
@@ -46,8 +48,8 @@ type Recorder struct {
 	ended    bool
 }
 
-// NewRecorder listens on a loopback address, or on a free port if that is empty, for requests to the service at a URL.
-// It writes a line for each one to progress.
+// NewRecorder returns a proxy for the service at a URL. It listens on a loopback address, or on a free port if address
+// is empty, and writes a line to progress for each request.
 func NewRecorder(service, address string, options HAROptions, progress io.Writer) (*Recorder, error) {
 	target, err := url.Parse(service)
 	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {

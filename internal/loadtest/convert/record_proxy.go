@@ -139,7 +139,8 @@ var (
 	needsSecure = regexp.MustCompile(`(?i)^__(secure|host)-|;\s*samesite=none`)
 )
 
-// rewriteResponse keeps the client with the proxy, and lets it send its cookies there.
+// rewriteResponse rewrites the headers of a response so that the client keeps using the proxy, and sends its cookies to
+// the proxy.
 func (p proxy) rewriteResponse(header http.Header, own string) {
 	for _, name := range []string{"Location", "Content-Location", "Access-Control-Allow-Origin"} {
 		replaceOrigin(header, name, p.origin(), own)

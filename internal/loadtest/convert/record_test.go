@@ -126,7 +126,7 @@ func TestMistakesAreRefusedBeforeARecording(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotRecordedStillPassesAndIsNamed(t *testing.T) {
+func TestUnrecordedRequestsAreForwardedAndListed(t *testing.T) {
 	service := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		size, _ := io.Copy(io.Discard, r.Body)
 		switch r.URL.Path {

@@ -17,7 +17,7 @@ type request struct {
 	url          string // starts with a slash
 	headers      []load.Header
 	settings     []setting // further keys under http, in their order
-	parts        []part    // of the setting form or multipart
+	parts        []part    // the fields of the setting "form" or "multipart"
 	notes        []string
 	pause        time.Duration
 	status       string // the statuses that are expected, in YAML; "": any under 400
@@ -29,7 +29,7 @@ type request struct {
 // setting is a key with its value in YAML.
 type setting struct{ key, value string }
 
-// set sets a key. As in a command, the last value counts.
+// set sets a key. As with the flags of a command line, the last value wins.
 func (r *request) set(key, value string) {
 	r.unset(key)
 	r.settings = append(r.settings, setting{key, value})
@@ -89,8 +89,8 @@ func (r *request) header(name string) string {
 	return ""
 }
 
-// hasFalseFormType reports whether a body is declared as a form, but is none. curl -d declares any body so, and the job
-// would then percent-encode the values of its placeholders.
+// hasFalseFormType reports whether a body is declared as a form, but is not a form. curl -d declares every body as a
+// form, and the job would then percent-encode the values of its placeholders.
 func (r *request) hasFalseFormType(body string) bool {
 	return strings.Contains(r.header("Content-Type"), "x-www-form-urlencoded") && !formBody.MatchString(body)
 }

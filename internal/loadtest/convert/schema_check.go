@@ -40,7 +40,8 @@ func (v verdict) and(other verdict) verdict {
 	return v
 }
 
-// keywordKinds lists the supported keywords of a schema, with the types that they may have. Any other stays unread.
+// keywordKinds lists the supported keywords of a schema, with the types that they may have. Other keywords are not
+// marked as read, so the job file lists them as not converted.
 var keywordKinds = map[string][]kind{
 	"$ref": {kindString}, "type": {kindString, kindList}, "nullable": {kindBool}, "readOnly": {kindBool},
 	"enum": {kindList}, "const": {kindNull, kindString, kindNumber, kindBool, kindList, kindObject},
@@ -306,7 +307,7 @@ func (g *generator) checkList(schema, k *node, v *value) verdict {
 	return result
 }
 
-// differs reports whether a value is none of the others.
+// differs reports whether v differs from every value in others.
 func (g *generator) differs(v *value, others []*value) fit {
 	if !g.spend(len(others)) {
 		return fitUnknown

@@ -133,7 +133,7 @@ func (g *generator) flatten(schemas []*node) (all []*node) {
 	return all
 }
 
-// search returns the first of the best candidates; nil if there is none.
+// search returns the candidate that fits best, the first if several fit equally well, or nil if there is no candidate.
 func (g *generator) search(want goal) (best *value, result verdict) {
 	var rejected []*node
 	for v, example := range g.candidates(want) {
@@ -194,7 +194,7 @@ func examplesOf(all []*node) (examples []*node) {
 	return slices.DeleteFunc(examples, func(n *node) bool { return n == nil })
 }
 
-// generated yields the candidates that are no examples. Some may be nil.
+// generated yields the candidates that are not copied from examples. Some may be nil.
 func (g *generator) generated(want goal, all []*node) iter.Seq[*value] {
 	for _, schema := range all {
 		if constant := schema.peek("const"); constant != nil {

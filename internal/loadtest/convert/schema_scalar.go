@@ -138,8 +138,8 @@ func floor(x *big.Rat) *big.Rat { return new(big.Rat).SetInt(new(big.Int).Div(x.
 
 func plus(x *big.Rat, n int) *big.Rat { return new(big.Rat).Add(x, big.NewRat(int64(n), 1)) }
 
-// numbers returns random integers, from 1 to 100 if the bounds allow it, and constants for where those do not fit.
-// variant varies the constants.
+// numbers returns candidates for a number: a placeholder for random integers, from 1 to 100 if the bounds allow it, and
+// constants in case random integers violate the schemas. variant selects other constants.
 func numbers(all []*node, variant int) (candidates []*value) {
 	const span = 99
 	low, high := numberRange(all)

@@ -15,7 +15,7 @@ import (
 
 // Secret is a variable that a job file needs.
 type Secret struct {
-	redact.Variable        // Its value is empty if the source has only named it.
+	redact.Variable        // Its value is empty if the input gives only its name.
 	Request         string // the name of the first request that uses it
 }
 
@@ -23,7 +23,8 @@ func (s Secret) String() string { return s.Name + " (first in " + s.Request + ")
 
 var (
 	variableUse = regexp.MustCompile(`\$\{(secrets|env)\.(\w+)`)
-	// plainExample matches what an API description has as an example or a choice, and nobody as a credential.
+	// plainExample matches values that are typical as examples or enum values in an API description, and that nobody
+	// uses as a credential.
 	plainExample = regexp.MustCompile(`^([a-z_]{0,12}|[0-9]+)$`)
 )
 
@@ -103,7 +104,7 @@ func (j *job) replaceInRequest(r *request) {
 	}
 }
 
-// replaceInValue is for a text that is the whole value of a name.
+// replaceInValue replaces the secrets in a text that is the whole value of a name-value pair.
 func (j *job) replaceInValue(name, text string) string {
 	return j.replace(text, redact.FindInValue(name, text))
 }
@@ -121,7 +122,7 @@ func (j *job) replaceInBody(r *request, body string) string {
 // quotedText matches a result of quote, alone or as the text of a part with options.
 var quotedText = regexp.MustCompile(`^(?:\{text: )?('(?:[^']|'')*'|"(?:[^"\\]|\\.)*"|[^{,}]+)`)
 
-// editQuoted changes the text that a value in YAML has.
+// editQuoted applies edit to the text inside a YAML value, which may be quoted.
 func editQuoted(value string, edit func(string) string) string {
 	at := quotedText.FindStringSubmatchIndex(value)
 	if at == nil {
@@ -140,7 +141,8 @@ func editQuoted(value string, edit func(string) string) string {
 	return value
 }
 
-// secrets returns the variables that the requests use, and adds a comment with those that removeSecrets has made.
+// secrets returns the variables that the requests use, and adds a comment that lists the variables that removeSecrets
+// has introduced.
 func (j *job) secrets() (all []Secret) {
 	var made []string
 	for i, r := range j.requests {

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// sent returns the requests of one iteration of a job, without sending them. An unknown value is its name.
+// sent returns the requests of one iteration of a job, without sending them. A placeholder whose value is unknown is
+// replaced by its name.
 func sent(t require.TestingT, f *File, iteration uint64) (requests []*http.Request) {
 	text := string(f.Text)
 	for _, s := range f.Secrets {
@@ -67,7 +68,8 @@ func comments(f *File) string {
 	return strings.Join(all, " ")
 }
 
-// requireNote checks that a comment contains a text. For "", nothing may be missing from the job.
+// requireNote checks that a comment in the job file contains want. If want is empty, it checks that no comment reports
+// anything as missing from the job.
 func requireNote(t require.TestingT, f *File, want string) {
 	if want == "" {
 		require.NotContains(t, comments(f), "not taken over")

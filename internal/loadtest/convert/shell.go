@@ -13,7 +13,8 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// A variable of the shell, in a word: the mark, its name, ":-" with a default if it has one, and the end.
+// A shell variable inside a word is encoded as variableMark, its name, ":-" and the default if it has a default, and
+// variableEnd.
 const variableMark, variableEnd = "\x01", "\x02"
 
 var marked = regexp.MustCompile(variableMark + "([^" + variableEnd + "]*)" + variableEnd)
@@ -55,7 +56,7 @@ func encodeVariables(text string) string {
 	return out + url.QueryEscape(text[at:])
 }
 
-// shown returns a value for a comment.
+// shown formats a text for a comment: it writes marked variables as $NAME.
 func shown(text string) string { return marked.ReplaceAllString(text, "$$$1") }
 
 // commandLine is a command as a shell gives it to a program.
@@ -132,7 +133,7 @@ func shellLine(text string) (line *commandLine, err error) {
 	return line, withReason(err)
 }
 
-// withReason explains what a job file cannot have in place of a word.
+// withReason adds to an error of shell expansion why a job file cannot express the word.
 func withReason(err error) error {
 	var command expand.UnexpectedCommandError
 	if errors.As(err, &command) {
@@ -141,7 +142,7 @@ func withReason(err error) error {
 	return err
 }
 
-// redirect takes what a command reads: <<EOF, <<<text and <FILE. Where it writes to has no effect on a request.
+// redirect records the input of a command: <<EOF, <<<text and <FILE. Output redirections have no effect on a request.
 func (l *commandLine) redirect(shell *expand.Config, redirect *syntax.Redirect) (err error) {
 	var text string
 	switch redirect.Op {

@@ -26,8 +26,8 @@ func (r *request) noteUnread(source *node, harmless classifier) {
 	}
 }
 
-// noteUnread names all fields of the input that are still unread. Fields of one name share a comment, and those that
-// cannot change a request share a single one.
+// noteUnread adds comments that list all fields of the input that are still unread. Fields with the same name share a
+// comment, and all fields that cannot change a request share a single comment.
 func (j *job) noteUnread(harmless classifier, files ...*node) {
 	ignored := map[string]bool{}
 	var names []string

@@ -52,8 +52,8 @@ func (n *node) walk(visit func(*node)) {
 	}
 }
 
-// isNamed reports whether the comments name a field, or one that contains it. The test's inputs mark each field that
-// they expect there: its key or name contains "unused", or is among the given ones.
+// isNamed reports whether the comments name a field, or a field that contains it. The test's inputs mark each field
+// that they expect in the comments: its key or name contains "unused", or is among keys.
 func isNamed(n *node, comments string, keys ...string) bool {
 	for ; n.parent != nil; n = n.parent {
 		for _, name := range []string{n.key, n.peekText("name"), n.peekText("key")} {
@@ -122,7 +122,7 @@ func TestEveryValueMattersOrIsNamed(t *testing.T) {
 	})
 }
 
-func TestFilesMayBeSavedAsWindowsDoes(t *testing.T) {
+func TestFilesSavedOnWindowsAreRead(t *testing.T) {
 	eachInput(t, func(t *testing.T, input tree) {
 		text := "\ufeff\r\n" + valueOf(input.root).json(func(text string) string { return text }, false) + "\r\n"
 		inUTF16, err := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewEncoder().String(text)

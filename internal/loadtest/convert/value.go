@@ -112,7 +112,7 @@ func (v *value) json(escape func(string) string, quoteNumbers bool) string {
 	return escape("[") + strings.Join(parts, escape(",")) + escape("]")
 }
 
-// jsonString returns a string in JSON that is also one in YAML.
+// jsonString returns a JSON string literal that is also valid in YAML.
 func jsonString(text string) string {
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out)

@@ -21,9 +21,9 @@ type vegetaTarget struct {
 	Header      map[string][]string
 }
 
-// Vegeta converts targets in vegeta's http or JSON format. Like an attack, the job sends to one after another. With
-// more targets than a job has workflows, those that differ in their path only are rows of a data file with the given
-// name. With a target, all requests go there.
+// Vegeta converts targets in vegeta's http or JSON format. Like `vegeta attack`, the job sends to the targets in turn.
+// If there are more targets than a job can have workflows, targets that differ only in their path become rows of a data
+// file named rowsFile. If target is not empty, all requests go to that URL.
 func Vegeta(data []byte, rowsFile, target string) (*File, error) {
 	text, err := decode(data)
 	if err != nil {
@@ -147,7 +147,7 @@ func vegetaHTTP(text string, add func(r request, address string, line int) error
 	return finish()
 }
 
-// protocolVersion stands after the URL in the first line of a request, as logs have it.
+// protocolVersion matches the HTTP version that logs have after the URL in the first line of a request.
 var protocolVersion = regexp.MustCompile(`\s+HTTP/[0-9.]+$`)
 
 // cutSecrets divides a URL into the parameters with secrets, and all that precedes them.

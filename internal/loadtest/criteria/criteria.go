@@ -58,7 +58,7 @@ func stepsOf(iteration *load.Iteration) (all []series.Step) {
 // in ledgers, so the JSON names of the fields must not change.
 type keptCriteria struct {
 	Require     []string           `json:"require,omitempty"` // as in a job file
-	Limits      map[string]float64 `json:"limits,omitempty"`  // shares of 1, and nanoseconds
+	Limits      map[string]float64 `json:"limits,omitempty"`  // fractions from 0 to 1, or nanoseconds
 	WarmUp      time.Duration      `json:"warm_up,omitempty"`
 	Window      time.Duration      `json:"window,omitempty"`
 	Datacenters []string           `json:"datacenters,omitempty"`
@@ -69,8 +69,8 @@ type keptCriteria struct {
 	After map[string][]string      `json:"after"` // by workflow
 	Steps map[string][]series.Step `json:"steps,omitempty"`
 
-	// Default is set if the job has a default condition. If that is about the whole job, it is also the first of
-	// Require, so that followers who do not know this field reach the same verdict.
+	// Default is set if the job has a default condition. If that condition is about the whole job, it is also the first
+	// element of Require, so that followers who do not know this field reach the same verdict.
 	Default bool `json:"default_errors,omitempty"`
 }
 
@@ -85,7 +85,8 @@ func limits(t *threshold.Set) map[string]*float64 {
 // sendLag names the only built-in threshold that is a duration, and not a share.
 const sendLag = "send_lag_p99"
 
-// AddTo has the gate keep the criteria with a job, and the totals by which the job is judged and compared.
+// AddTo stores the criteria in a job's spec, and asks the gate to keep the totals by which the job is judged and
+// compared.
 func (c *Criteria) AddTo(spec *protocol.JobSpec) {
 	spec.Criteria, spec.WarmUp = c.Text(), c.Thresholds.WarmUp
 	spec.Measure = true
@@ -137,7 +138,8 @@ func (c *Criteria) Text() string {
 	return string(text)
 }
 
-// Parser is jobfile.ThresholdsOf, which this package does not import because of its libraries.
+// Parser is the type of jobfile.ThresholdsOf. Callers pass that function in, so that this package does not depend on
+// the libraries that jobfile imports.
 type Parser func(workflows []string, tags []threshold.WorkflowTags, conditions []string) (threshold.Set, error)
 
 func tagsOf(plans []results.Plan) (tags []threshold.WorkflowTags) {
@@ -151,8 +153,8 @@ func tagsOf(plans []results.Plan) (tags []threshold.WorkflowTags) {
 	return tags
 }
 
-// OfFollowed returns the criteria of a job that was submitted elsewhere, with more conditions. A job may have none of
-// its own.
+// OfFollowed returns the criteria of a job that was submitted elsewhere, extended by the conditions in more. The job
+// may have no stored criteria.
 func OfFollowed(job protocol.JobStatus, more []string, parse Parser) (c Criteria, err error) {
 	var kept keptCriteria
 	if job.Criteria != "" {

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-func TestWhoFollowsAJobJudgesItLikeRun(t *testing.T) {
+func TestAFollowerJudgesAJobLikeItsSubmitter(t *testing.T) {
 	job, err := jobfile.Parse("job.yaml", []byte(`
 name: shop
 target: http://127.0.0.1:9

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// Markdown returns the result as a short report. It is made to be posted, so failed requests have no bodies.
+// Markdown returns the result as a short report. The report is meant to be posted publicly, so it omits the bodies of
+// failed requests.
 func Markdown(d *results.Document) ([]byte, error) {
 	shown := *d
 	shown.Failures = d.FirstFailures()
@@ -31,7 +32,7 @@ func MarkdownWithBodies(d *results.Document) ([]byte, error) {
 	fmt.Fprintf(&b, "## %s: %s\n\n", Code(d.Name), d.Verdict())
 	why := d.Explanation()
 	if d.HighestRate != nil {
-		why = d.Message // A search has its own answer.
+		why = d.Message // A search for the highest rate has its own message.
 	}
 	for _, line := range append([]string{why}, outcome.Problems(d)...) {
 		if line != "" {
@@ -105,7 +106,7 @@ func planned(n results.Counts) uint64 {
 	return n.Requests + results.Sum(n.NotSent)
 }
 
-// notes says what the table does not show.
+// notes writes remarks about what the table does not show.
 func notes(b *strings.Builder, d *results.Document) {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
@@ -199,7 +200,7 @@ func oneLine(text string) string {
 	return strings.Join(strings.Fields(strings.ToValidUTF8(text, "\ufffd")), " ")
 }
 
-// Milliseconds formats a time with its unit; nothing for nil.
+// Milliseconds formats a time with its unit. It returns "" for nil.
 func Milliseconds(value *float64) string {
 	switch {
 	case value == nil:
@@ -227,7 +228,8 @@ func Table(b *strings.Builder, header []string, table [][]string) {
 
 func isNumber(cell string) bool { return cell != "" && cell[0] >= '0' && cell[0] <= '9' }
 
-// Code returns a text of a user as inline code, where neither markup nor a mention has an effect, also in a table.
+// Code formats a user's text as inline code, in which neither markup nor a mention has an effect. The result is safe in
+// a table cell too.
 func Code(text string) string {
 	text = oneLine(text)
 	if text == "" {

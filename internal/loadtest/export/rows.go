@@ -11,19 +11,19 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// Row is a point of a job, or of one of its workflows, their steps or its datacenters.
+// Row is one point in the time series of a job, or of one of its workflows, steps or datacenters.
 type Row struct {
 	Time       time.Time    `json:"time"`    // when the point begins
 	Second     float64      `json:"second"`  // seconds since the first point began
-	Length     float64      `json:"seconds"` // of the point
+	Length     float64      `json:"seconds"` // duration of the point
 	Workflow   string       `json:"workflow,omitempty"`
 	Datacenter string       `json:"datacenter,omitempty"`
-	Step       string       `json:"step,omitempty"` // of the workflow
+	Step       string       `json:"step,omitempty"` // a step of Workflow
 	Tags       results.Tags `json:"tags,omitempty"`
 	series.Point
 }
 
-// rowsOf returns the points of a result by time, those of the whole job first.
+// rowsOf returns the points of a result ordered by time. At each time, the point of the whole job comes first.
 func rowsOf(d *results.Document) (all []Row) {
 	s := d.Series
 	if s == nil {
@@ -55,7 +55,8 @@ func rowsOf(d *results.Document) (all []Row) {
 	return all
 }
 
-// Lines returns the course of a job as JSON Lines; of a search for the highest rate, its steps.
+// Lines returns the time series of a job as JSON Lines. For a search for the highest rate, it returns the steps of the
+// search.
 func Lines(d *results.Document) ([]byte, error) {
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out) // it ends each value with a line break
@@ -116,7 +117,8 @@ var columns = []struct {
 	{"tags", func(r *Row) string { return text(r.Tags.String()) }},
 }
 
-// CSV returns the course of a job as a table for spreadsheets; of a search for the highest rate, its steps.
+// CSV returns the time series of a job as a table for spreadsheets. For a search for the highest rate, it returns the
+// steps of the search.
 func CSV(d *results.Document) ([]byte, error) {
 	var out bytes.Buffer
 	if d.HighestRate != nil {
@@ -148,8 +150,8 @@ func writeRecord(out *bytes.Buffer, record []string) {
 	out.WriteByte('\n')
 }
 
-// quoted also quotes what would be a separator in other countries: a spreadsheet there would make two cells of a;=b,
-// and a formula of the second. Package csv leaves such texts without quotes.
+// quoted quotes a cell if necessary, including for characters that are separators in other locales: a spreadsheet there
+// would split a;=b into two cells, and take the second for a formula. Package csv leaves such texts without quotes.
 func quoted(cell string) string {
 	if strings.ContainsAny(cell, "\",;|\t\r\n ") {
 		return `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
@@ -187,7 +189,7 @@ func number(value *float64) string {
 	return strconv.FormatFloat(*value, 'f', -1, 64)
 }
 
-// text returns a name so that no spreadsheet takes it for a formula: with an apostrophe in front.
+// text puts an apostrophe in front of a name that a spreadsheet would otherwise take for a formula.
 func text(name string) string {
 	if name != "" && strings.ContainsRune("=+-@\t\r", rune(name[0])) {
 		return "'" + name

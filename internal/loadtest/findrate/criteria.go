@@ -25,7 +25,7 @@ func SplitCriteria(text string) (conditions []string) {
 	return append(conditions, text[begin:])
 }
 
-// CheckCriterion returns an error if a condition does not tell a rate that holds from one that is too high.
+// CheckCriterion returns an error if a condition cannot distinguish a sustainable rate from a rate that is too high.
 func CheckCriterion(c *threshold.Condition) error {
 	upper := c.Operator[0] == '<'
 	switch c.Figure {

@@ -9,8 +9,8 @@ import (
 )
 
 // LongerJourney returns the time from the first to the last request of the step's iterations, with a margin, if the
-// warm-up was clearly shorter. The target has then not got all requests at the step's rate, so it proves nothing that
-// the step holds. Otherwise LongerJourney returns 0.
+// warm-up was clearly shorter than that time. The target has then not received all requests at the step's rate, so a
+// pass of the step proves nothing. Otherwise LongerJourney returns 0.
 func (t *Taken) LongerJourney() time.Duration {
 	var longest time.Duration
 	for _, total := range t.Ending.Measured().Totals() {

@@ -14,13 +14,13 @@ import (
 // Load is the load of a job, which a search runs at other rates.
 type Load struct {
 	spec  protocol.JobSpec
-	rates []float64 // of each workflow, a second; for those that share a plan, of the whole plan
+	rates []float64 // arrivals a second of each workflow; for workflows that share a plan, the rate of the whole plan
 	used  []uint64  // arrivals of each workflow in the steps so far
 	Rate  float64   // of all workflows together, in arrivals a second
 }
 
-// NewLoad returns the load of a job, or an error if it cannot be run at any rate. Where the rate of a workflow changes,
-// its highest one counts.
+// NewLoad returns the load of a job, or an error if the job cannot be scaled to other rates. If the rate of a workflow
+// changes over time, its highest rate counts.
 func NewLoad(spec protocol.JobSpec) (*Load, error) {
 	l := &Load{spec: spec, used: make([]uint64, len(spec.Workflows))}
 	for i := range spec.Workflows {
@@ -66,7 +66,7 @@ func (l *Load) Timeout() time.Duration {
 	return shortest
 }
 
-// negligible is the length of a journey that the warm-up of any step covers.
+// negligible is an iteration length so short that the warm-up of any step covers it.
 const negligible = 250 * time.Millisecond
 
 // Journey returns the longest time that an iteration pauses before its last request. The think times of functions and
@@ -84,8 +84,8 @@ func (l *Load) Journey() (longest time.Duration) {
 	return longest
 }
 
-// Next returns the job of the next step, with a constant rate in arrivals a second. Its workflows keep their parts of
-// the load, and continue the counters and data rows of the steps before.
+// Next returns the job of the next step, with a constant rate in arrivals a second. Its workflows keep their shares of
+// the load, and continue the counters and data rows of the previous steps.
 func (l *Load) Next(rate float64, length time.Duration) protocol.JobSpec {
 	spec := l.spec
 	spec.Windows = stats.Config{} // the default, as Taken.Measure expects
@@ -99,7 +99,7 @@ func (l *Load) Next(rate float64, length time.Duration) protocol.JobSpec {
 	return spec
 }
 
-// Rounded returns a rate with three digits, which is what a step runs at.
+// Rounded rounds a rate to three significant digits. Steps run at rounded rates.
 func Rounded(rate float64) float64 {
 	if rate <= 0 {
 		return 0

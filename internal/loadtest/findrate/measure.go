@@ -61,7 +61,7 @@ func (w *Windows) steady(size, warmUp, length time.Duration) (windows []stats.Wi
 	return windows, count
 }
 
-// Taken is a step that has run.
+// Taken is a step of the rate search that has finished: one job at a constant rate.
 type Taken struct {
 	Rate           float64 // in arrivals a second
 	Length, WarmUp time.Duration
@@ -76,7 +76,7 @@ type Taken struct {
 	Processors float64
 }
 
-// Measure returns what a step says for the search, and for people.
+// Measure evaluates a step. It returns the input for the rate search, and the step's entry in the report.
 func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 	size := stats.DefaultConfig().Size
 	windows, count := t.Windows.steady(size, t.WarmUp, t.Length)
@@ -209,7 +209,7 @@ func means(windows []stats.Window, c *threshold.Condition) (all []time.Duration)
 // thresholds.send_lag_p99.
 const unreliable = 100 * time.Millisecond
 
-// late returns how the load generator may have made a step fail a criterion, or "" if the target has.
+// late returns how the load generator may have made a step fail a criterion, or "" if the target is the cause.
 func late(c *threshold.Condition, measured *series.Measured) string {
 	all, tolerance := measured.Of("", ""), unreliable
 	delay := all.Measures.SendLag.Quantile(0.99)

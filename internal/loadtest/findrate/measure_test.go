@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// taken returns a step of 3 s at 100/s, half a second of which is warm-up. Each window has the requests that answer
-// returns for it.
+// taken returns a step of 3 s at 100/s, half a second of which is warm-up. Window k has the requests that window(k)
+// returns.
 func taken(t *testing.T, criteria string, window func(k int) stats.Tally) *Taken {
 	t.Helper()
 	job, err := jobfile.Request{URL: "http://127.0.0.1:1/", Rate: "100/s", For: "3s"}.Job()
@@ -36,7 +36,7 @@ func taken(t *testing.T, criteria string, window func(k int) stats.Tally) *Taken
 	return step
 }
 
-// answered returns requests that were sent late and answered after some time.
+// answered returns a tally of n requests that were sent with the delay late, and whose responses took the time takes.
 func answered(n int, late, takes time.Duration) (all stats.Tally) {
 	all.Counts.OK = uint64(n)
 	for range n {
@@ -100,7 +100,7 @@ func TestAStepBlamesTheTargetOrTheLoadGenerator(t *testing.T) {
 	}
 }
 
-// Requests that have timed out are gone for the load generator, but not for a target that works on them.
+// The load generator has given up on requests that have timed out, but the target may still be working on them.
 func TestAnOverloadedTargetGetsTimeToRecover(t *testing.T) {
 	step := &Taken{Length: 4 * time.Second, Took: 5 * time.Second}
 	step.Ending = &outcome.Ending{Result: &protocol.JobResult{}}

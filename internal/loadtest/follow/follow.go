@@ -28,11 +28,11 @@ const (
 	// reconnect, and short enough that a forgotten job does no harm.
 	Unattended = 30 * time.Second
 
-	// MaxStopWait bounds the tries to cancel a job, together with the wait for its result: the gate first waits for
+	// MaxStopWait bounds the attempts to cancel a job, together with the wait for its result: the gate first waits for
 	// outstanding measurements.
 	MaxStopWait = 30 * time.Second
 
-	// cancelPause is the wait after the client has used up its tries of a cancellation.
+	// cancelPause is the wait before a cancellation is repeated, after the client has used up its own retries.
 	cancelPause = 200 * time.Millisecond
 	// maxSeriesWait bounds the wait for the last points of the series, which may still be in its queue.
 	maxSeriesWait = 2 * time.Second
@@ -181,8 +181,8 @@ func (j *Job) cancel(why, advice string) (protocol.JobResult, error) {
 	return result, err
 }
 
-// Cancel repeats a cancellation until a gate confirms or refuses it, or ctx ends. The client's own tries end within
-// seconds if connections are refused, which is less than a gate takes to restart.
+// Cancel repeats a cancellation until a gate confirms or refuses it, or ctx ends. If connections are refused, the
+// client's own retries end within seconds, which is less than a gate takes to restart.
 func Cancel(ctx context.Context, env core.Env, gate Gate, job, why string) (protocol.Cancelling, error) {
 	var failure error
 	for {
@@ -190,7 +190,7 @@ func Cancel(ctx context.Context, env core.Env, gate Gate, job, why string) (prot
 		if err == nil || rpc.IsPermanent(err) {
 			return response, err
 		}
-		if failure == nil || ctx.Err() == nil { // a try that ctx has cut short says less about the gate
+		if failure == nil || ctx.Err() == nil { // an attempt that ctx has cut short says less about the gate
 			failure = err
 		}
 		if env.Sleep(ctx, cancelPause) != nil {

@@ -33,11 +33,11 @@ type guard struct {
 	tripped atomic.Pointer[trip]
 }
 
-// knowledge is what the gates have told a guard. A value never changes.
+// knowledge is what the gates have told a guard. It is immutable.
 type knowledge struct {
-	status     *protocol.JobStatus // the newest one of a leader; nil before the first
-	interim    []measured.Interim  // the newest ones of any gate
-	leaderless time.Duration       // for which the gates that respond have all stood by
+	status     *protocol.JobStatus // the newest status from a leader; nil before the first
+	interim    []measured.Interim  // the newest interim totals from any gate
+	leaderless time.Duration       // how long only standby gates have responded
 }
 
 // trip is why a guard has ended a job.
@@ -53,9 +53,9 @@ func (g *guard) start(ctx context.Context, abort func()) {
 	j, id, responded := g.job, g.job.Session.Job(), g.job.env.NewSignal()
 	j.env.Go("guard/"+id+"/ask", func() {
 		var known knowledge
-		var since core.Instant // of the first response of a standby after the last one of a leader
+		var since core.Instant // when a standby first responded after the last response of a leader
 		// The session closes its connection to a standby, which loses the response to a poll. So a poll waits only
-		// twice as long as the last one took.
+		// twice as long as the previous poll took.
 		var took time.Duration
 		for j.env.Sleep(ctx, checkInterval) == nil {
 			began := j.env.Now()
@@ -107,8 +107,9 @@ func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *tri
 	return nil
 }
 
-// checkThresholds returns the threshold that aborts a job, or nil. It checks nothing without totals, until a status has
-// shown that the gate keeps none. The windows are no substitute, since they include late responses to warm-up requests.
+// checkThresholds returns the threshold that aborts a job, or nil. Without totals it checks nothing, unless a status
+// has shown that the gate keeps no totals. The windows are no substitute for totals, since they include late responses
+// to warm-up requests.
 func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowledge) *trip {
 	totals := &measured.Totals{WarmUp: c.Thresholds.WarmUp, Window: c.Recording.Window}
 	if known.status != nil && known.status.Measured != nil {

@@ -73,7 +73,7 @@ func TestAJobDoesNotRunUnguardedForLong(t *testing.T) {
 	require.NotNil(t, tripOf(errors, knowledge{leaderless: maxUnguarded}))
 }
 
-// gateWithOutages stands by, except at one moment.
+// gateWithOutages responds as a standby, except at one moment when it is the leader.
 type gateWithOutages struct {
 	Gate
 	calls, leadsAt int
@@ -101,7 +101,7 @@ func TestEachOutageOfTheLeaderCountsFromItsOwnStart(t *testing.T) {
 	require.InDelta(t, gate.leadsAt+int(maxUnguarded/checkInterval), gate.calls, 2)
 }
 
-// slowGate loses its first response, and takes a while for each other one.
+// slowGate loses its first response, and is slow with all later responses.
 type slowGate struct {
 	Gate
 	env              core.Env

@@ -49,10 +49,10 @@ func clientKinds() []incident.Kind {
 	return []incident.Kind{incident.Cancelled, incident.RateChanged, incident.Paused, incident.Resumed}
 }
 
-// OfWorker reports whether a worker fails.
+// OfWorker reports whether the fault is the failure of a worker.
 func (f Fault) OfWorker() bool { return slices.Contains(workerKinds(), f.Kind) || f.OfIdleWorkers() }
 
-// OfIdleWorkers reports whether workers fail that run no load of the job.
+// OfIdleWorkers reports whether the fault is the failure of workers that run no load of the job.
 func (f Fault) OfIdleWorkers() bool { return slices.Contains(idleKinds(), f.Kind) }
 
 // IsQueue reports whether the fault keeps the job in the queue from its acceptance on.
@@ -80,7 +80,7 @@ func (in *Incident) find(datacenter string, from, until incident.Millis, kinds .
 	return nil
 }
 
-// dispatch is how long a job takes at most to begin without a wait in the queue.
+// dispatch is the longest time that a job takes to begin if it does not wait in the queue.
 const dispatch = 2 * time.Second
 
 // queueFault returns the fault that has kept the job in the queue before its load began. Of several causes, the last
@@ -153,7 +153,8 @@ func (in *Incident) end(e incident.Event) incident.Millis {
 	return e.Until
 }
 
-// faultOf returns the fault behind an event. It returns false for one that the cluster must cause by itself.
+// faultOf returns the fault behind an event. It returns false for an event that the simulated cluster must produce by
+// itself.
 func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool) {
 	const shutdown, reconnect incident.Millis = 30_000, 8000
 	f = Fault{

@@ -1,6 +1,6 @@
 // Package incidents turns what has happened to a real job into a script for the simulator.
 //
-//	incident.go  reads and checks the record in a result; older.go makes one for a result without
+//	incident.go  reads and checks the record in a result; older.go estimates a record if the result has none
 //	faults.go    finds the faults that explain its events
 //	script.go    scales the cluster, the job and the faults down
 //	outcome.go   compares runs with the incident
@@ -46,7 +46,7 @@ func Read(path string) (*Incident, error) {
 	return fromDocument(path, d)
 }
 
-// Parse is Read for the content of a file. name is for errors.
+// Parse is like Read, but takes the content of the file. name appears in errors.
 func Parse(name string, data []byte) (*Incident, error) {
 	d, err := results.Parse(name, data)
 	if err != nil {
@@ -76,7 +76,7 @@ func fromDocument(name string, d *results.Document) (*Incident, error) {
 	return in, nil
 }
 
-// Encode returns a text for Parse, which has nothing of the job's requests.
+// Encode returns the incident in the format that Parse reads. The text contains nothing about the job's requests.
 func (in *Incident) Encode() []byte {
 	text, _ := json.Marshal(in) // an Incident has only integers and strings
 	return text
@@ -177,7 +177,7 @@ func (in *Incident) state() protocol.JobState {
 	return protocol.JobUnknown
 }
 
-// plannedEnds returns when each workflow ends if nothing delays it, or nil if some wait for each other.
+// plannedEnds returns when each workflow ends if nothing delays it, or nil if workflows wait for each other in a cycle.
 func plannedEnds(workflows []incident.Workflow) []time.Duration {
 	ends := make([]time.Duration, len(workflows))
 	for range workflows { // each round finds the end of at least one more workflow

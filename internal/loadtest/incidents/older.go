@@ -10,14 +10,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// What is assumed of a job whose result has no record: the defaults.
+// The default timeouts, which are assumed for a job whose result has no incident record.
 const (
 	usualWindow incident.Millis = 250
 	usualGiveUp incident.Millis = 16_500 // from the last heartbeat of a worker
 	usualSlack  incident.Millis = 60_000 // from the end of the load to the deadline
 )
 
-// estimateRecord returns a record for a result without one: one workflow, with a worker for each shard.
+// estimateRecord estimates the incident record for a result that has none. It assumes one workflow, with a worker for
+// each shard.
 func estimateRecord(d *results.Document) incident.Record {
 	elapsed := incident.Millis(d.ElapsedMS)
 	r := incident.Record{

@@ -138,7 +138,7 @@ func (in *Incident) disturbedTime(t *timeline) [2]time.Duration {
 	return [2]time.Duration{from, min(max(until, from), t.end)}
 }
 
-// shards returns over how many workers the widest workflow of the job is spread.
+// shards returns the number of workers that run the job's most widely distributed workflow.
 func (in *Incident) shards() (sum float64) {
 	widest := uint32(1)
 	for _, w := range in.Record.Workflows {
@@ -162,7 +162,7 @@ func (s *Script) shards() float64 {
 	return float64(s.Datacenters * min(widest, s.Workers))
 }
 
-// outcomeState begins the coverage states that Judge returns.
+// outcomeState is the prefix of the coverage states that Judge returns.
 const outcomeState = "outcome: "
 
 // Judge returns the coverage state of a run, for Compare. The arguments describe the simulated job; record is nil if

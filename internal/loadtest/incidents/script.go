@@ -16,17 +16,17 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// The bounds of a script, with which a run takes a fraction of a second.
+// Limits on the size of a script, chosen so that a run takes a fraction of a second.
 const (
 	maxDatacenters = 3
-	maxWorkers     = 4 // of a datacenter
-	maxCores       = 4 // of a worker
+	maxWorkers     = 4 // per datacenter
+	maxCores       = 4 // per worker
 	maxWorkflows   = 4
 	maxFaults      = 12
-	maxRate        = 5                // arrivals a second, of a worker in a workflow
-	maxQuiet       = 10 * time.Second // without an event or a fault
+	maxRate        = 5                // arrivals a second, per worker and workflow
+	maxQuiet       = 10 * time.Second // longest gap without an event or a fault
 	maxLease       = 10 * time.Second
-	maxOutage      = time.Minute // without an event, during a fault; longer than the timeouts
+	maxOutage      = time.Minute // longest gap between events during a fault; exceeds the timeouts
 )
 
 // Script is an incident at a size that the simulator can search.
@@ -137,7 +137,8 @@ func withDefaults(d incident.Datacenter) incident.Datacenter {
 	return d
 }
 
-// clamp returns a setting within the range in which the checks of durations hold. 0 stays the default.
+// clamp limits a setting to the range in which the checks of durations hold. 0, which selects the default, is
+// unchanged.
 func (s *Script) clamp(name string, setting incident.Millis, low, high time.Duration) time.Duration {
 	if setting == 0 {
 		return 0
@@ -173,7 +174,7 @@ func (s *Script) limitWorkflows(all []incident.Workflow) []incident.Workflow {
 	return []incident.Workflow{one}
 }
 
-// scaleCores sizes the datacenters, and leaves each workflow about its part of their cores.
+// scaleCores sizes the datacenters, and gives each workflow about the share of the cores that it had in the incident.
 func (s *Script) scaleCores(d incident.Datacenter, workflows []incident.Workflow) {
 	if d.Cores == 0 {
 		for _, w := range workflows {
@@ -336,7 +337,7 @@ func (s *Script) setJob(in *Incident, workflows []incident.Workflow, t *timeline
 
 func workflowName(i uint64) string { return "wf" + strconv.FormatUint(i+1, 10) }
 
-// planOf returns a steady plan for a workflow, and whether that has less load.
+// planOf returns a constant-rate plan for a workflow, and whether the plan has less load than the real workflow.
 func (s *Script) planOf(w incident.Workflow, lasts time.Duration) (plan load.Plan, reduced bool) {
 	shards := uint64(s.Datacenters * min(s.Workers, int(w.Cores)))
 	if w.Users > 0 {

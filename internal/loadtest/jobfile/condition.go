@@ -19,9 +19,9 @@ const maxConditions = 256
 // abortAfter is the default of After: the first requests of a job are often slow.
 const abortAfter = 10 * time.Second
 
-// figures are the figures whose names are words.
+// figures lists the metrics that have a fixed name, unlike percentiles such as p99.
 var figures = []struct {
-	names    []string // the first one is proposed
+	names    []string // error messages suggest the first name
 	figure   threshold.Figure
 	quantile float64
 }{
@@ -42,7 +42,8 @@ var (
 	quantileForm  = regexp.MustCompile(`^p\s*\(?\s*([0-9]{1,2}(?:\.[0-9]{1,4})?)\s*\)?$`)
 )
 
-// ParseCondition parses a condition. Its part is checked by Resolve, which knows the job.
+// ParseCondition parses a condition. The part of the job that it names is checked later by Resolve, which knows the
+// job.
 func ParseCondition(text string) (c threshold.Condition, err error) {
 	text = strings.NewReplacer("≤", "<=", "≥", ">=").Replace(strings.TrimSpace(text))
 	if end := abortForm.FindStringSubmatchIndex(text); end != nil {
@@ -73,7 +74,7 @@ func ParseCondition(text string) (c threshold.Condition, err error) {
 	return c, checkPossible(&c)
 }
 
-// iterationPrefix turns a figure of response times into one of the times of whole iterations.
+// iterationPrefix before the name of a response time metric selects the duration of whole iterations instead.
 const iterationPrefix = "iteration_"
 
 // parseName sets the figure of a condition.
@@ -90,7 +91,7 @@ func parseName(c *threshold.Condition, name string) (err error) {
 	return err
 }
 
-// parseFigure parses plain, which is the figure in a name, in lower case.
+// parseFigure parses plain, the lower-case part of name that identifies the metric.
 func parseFigure(name, plain string) (threshold.Figure, float64, error) {
 	if parts := quantileForm.FindStringSubmatch(plain); parts != nil {
 		share, err := strconv.ParseFloat(parts[1]+"e-2", 64) // exactly 0.999 for p99.9
@@ -137,7 +138,7 @@ func parseLimit(c *threshold.Condition, text string) error {
 func checkPossible(c *threshold.Condition) error {
 	_, limit, _ := strings.Cut(c.Bound, " ")
 	isShare := c.Figure == threshold.ErrorRate || c.Figure == threshold.SuccessRate || c.Figure == threshold.SentRate
-	// A request counts when it has ended, so the rate is too low while others wait for their answers.
+	// A request counts when it has ended, so the rate is too low while other requests wait for their responses.
 	isCount := c.Figure == threshold.Errors || c.Figure == threshold.Requests || c.Figure == threshold.PerSecond
 	switch {
 	case c.Operator == "<" && c.Limit == 0:

@@ -39,7 +39,7 @@ type credentials struct {
 	scheme string // "Basic" or "Bearer"
 }
 
-// compressed is a target whose answers may be compressed.
+// compressed is a target whose responses may be compressed.
 type compressed load.Target
 
 // imply adds a header that follows from another key, or the method if name is empty. A header in the job file takes
@@ -48,7 +48,8 @@ func (r *reader) imply(name, value string) {
 	r.implied = append(r.implied, load.Header{Name: name, Value: value})
 }
 
-// complete adds what the keys of a request imply. path is that of its workflow.
+// complete adds the headers and the method that the keys of a request imply. path is the path of the request's workflow
+// in the job file.
 func (r *reader) complete(path string, t *load.Target) {
 	for _, h := range r.implied {
 		if h.Name == "" {
@@ -70,7 +71,7 @@ func (r *reader) complete(path string, t *load.Target) {
 	}
 }
 
-// usualRedirects are enough to sign on at another host, and to come back.
+// usualRedirects is a redirect limit that suffices to sign on at another host and to come back.
 const usualRedirects = 10
 
 // body reads the body of a request.
@@ -124,7 +125,7 @@ func jsonText(path string, n yamlfile.Node) (body []byte, typed bool, err error)
 	return data, true, err
 }
 
-// placeholder is a value of another workflow, which is encoded when it is inserted.
+// placeholder matches ${...}, whose value is encoded when it is inserted.
 var placeholder = regexp.MustCompile(`\$\{[^}]*\}`)
 
 // form returns names and texts as the body of a form.
@@ -235,7 +236,7 @@ func (r *reader) check(path string, n yamlfile.Node, to conditions) error {
 	return nil
 }
 
-// joined returns a list of texts as one, with commas.
+// joined joins a list of texts with commas.
 func joined(items []yamlfile.Node) string {
 	var all []string
 	for _, item := range items {

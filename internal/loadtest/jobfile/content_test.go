@@ -29,7 +29,7 @@ func requestOf(t *testing.T, lines string) (load.Target, error) {
 	return job.Spec.Workflows[1].Target, nil
 }
 
-func TestABodyIsWrittenAsWhatItIs(t *testing.T) {
+func TestABodyIsEncodedByItsKind(t *testing.T) {
 	for _, c := range []struct{ http, body, kind, method string }{
 		{`json: {b: 7, a: [true, null, 1.50, "7", yes, 2026-01-02, 0x10, 1_000]}`,
 			`{"b":7,"a":[true,null,1.50,"7","yes","2026-01-02",16,1000]}`, "application/json", "POST"},
@@ -51,7 +51,7 @@ func TestABodyIsWrittenAsWhatItIs(t *testing.T) {
 	}
 }
 
-func TestAnEmptyHeaderLeavesOutTheOneOfTheBody(t *testing.T) {
+func TestAnEmptyHeaderSuppressesTheImpliedHeader(t *testing.T) {
 	target, err := requestOf(t, "http: {body_file: a.bin, headers: {content-type: , X-A: ''}}")
 	require.NoError(t, err)
 	require.Equal(t, []load.Header{{Name: "X-A"}}, target.Headers)

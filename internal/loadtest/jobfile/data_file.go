@@ -16,7 +16,7 @@ type sharedFile struct {
 	options datafile.Options
 
 	columns []string
-	parsed  *datafile.File        // nil if the file is too large, or if another one was parsed since
+	parsed  *datafile.File        // nil if the file is too large, or if another file was parsed since
 	isLarge bool                  // the file cannot be sent with a job, whichever columns are used
 	packed  map[string]rows.Table // by the columns in use; the index, if these columns are too large
 	index   rows.Table            // zero until it is needed

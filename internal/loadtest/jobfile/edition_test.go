@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// A node of the last release ignores what it does not know, so it must not get a job that means something else to it.
-func TestOnlyJobsWithAnotherMeaningNeedNewerNodes(t *testing.T) {
+// A node of the previous release ignores fields that it does not know, so it must not get a job that it would
+// misinterpret.
+func TestOnlyJobsThatOldNodesWouldMisreadNeedNewerNodes(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "a.csv"), []byte("id\n1\n2\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "a.bin"), make([]byte, 1<<20+1), 0o600))

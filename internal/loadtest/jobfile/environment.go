@@ -28,15 +28,15 @@ const (
 // In requests, values are encoded for their place, like those of earlier workflows.
 type environment struct {
 	lookup  func(name string) (string, bool)
-	names   []string     // of workflows and steps: "env.x" is a value of a workflow called env
-	secrets []load.Value // used so far, by their placeholders
+	names   []string     // workflow and step names; if one is "env", then "env.x" is its value
+	secrets []load.Value // the secrets used so far, named by their placeholders
 }
 
 func newEnvironment() *environment { return &environment{lookup: os.LookupEnv} }
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// is reports whether a placeholder stands for a variable.
+// is reports whether a placeholder refers to an environment variable.
 func (e *environment) is(placeholder string) bool {
 	for _, prefix := range []string{ofEnvironment, ofSecrets} {
 		if strings.HasPrefix(placeholder, prefix) {
@@ -88,7 +88,7 @@ func (e *environment) secret(name string) (string, error) {
 	return value, nil
 }
 
-// encoded keeps a text that has a secret as a secret itself, and returns its placeholder.
+// encoded registers a text that contains a secret as a secret of its own, and returns the placeholder for the text.
 func (e *environment) encoded(text string) string {
 	isSame := func(s load.Value) bool { return s.Value == text }
 	// Reuse an equal secret: many steps may share it, and the number of a job's secrets is limited.
@@ -139,7 +139,7 @@ func (e *environment) fill(at string, t *load.Target) (err error) {
 	body = body.FillKnown(e.is, find("body"))
 	t.Body, t.Uploads = body.Body, body.Uploads
 	for _, name := range t.IterationPlaceholders() {
-		if err == nil && e.is(name) && strings.HasPrefix(name, ofEnvironment) { // it has not become a number
+		if err == nil && e.is(name) && strings.HasPrefix(name, ofEnvironment) { // only a failed conversion leaves it
 			err = &jobspec.Error{Field: at + ".http", Text: "${" + name + "|number}: must be a number, like 7 or 12.50"}
 		}
 	}
@@ -167,10 +167,10 @@ func (e *environment) fillAll(workflows []protocol.WorkflowSpec) error {
 	return nil
 }
 
-// inRequest matches the keys whose values are parts of a request, or are under one.
+// inRequest matches the keys whose values are parts of a request, and all keys nested under them.
 var inRequest = regexp.MustCompile(`(^|\.)http\.(url|headers|body|json|form|multipart|basic|bearer)($|[.\[])`)
 
-// insertAll replaces the variables in all texts of a file but those that belong to requests: see fill.
+// insertAll replaces the variables in all texts of a file, except in the texts of requests, which fill handles.
 func (e *environment) insertAll(root yamlfile.Node) error {
 	err := root.Texts(func(path, text string, _ yamlfile.Node) (string, error) {
 		if strings.HasSuffix(path, ".name") && !inRequest.MatchString(path) {

@@ -97,7 +97,7 @@ func TestMistakesWithEnvironmentVariables(t *testing.T) {
 	}
 }
 
-// Such a job was valid before there were environment variables.
+// Job files of released versions may have a workflow named env, and must keep their meaning.
 func TestAWorkflowCalledEnvKeepsItsValues(t *testing.T) {
 	job, err := Parse("job.yaml", []byte(`
 name: a

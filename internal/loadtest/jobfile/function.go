@@ -12,7 +12,8 @@ var notOfFunctions = []string{"http.method", "http.body", "http.json", "http.for
 // Released versions run such a workflow, so it is not refused.
 func (r *reader) warnOfFunction(path string, w *workflow) {
 	for _, k := range requestKeys {
-		// A workflow does not tell this value from a missing key, and a function follows redirects by default.
+		// The workflow stores 0 both for this setting and for a missing key, and a function follows redirects by
+		// default.
 		isOff := k.name == "http.redirects" && w.Target.Redirects == 0
 		if r.has(path+"."+k.name) && (isOff || slices.Contains(notOfFunctions, k.name)) {
 			r.warnings = append(r.warnings, fmt.Sprintf(

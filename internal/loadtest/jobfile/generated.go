@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// generate prepares a workflow for values that are different in each iteration, if its requests use any. Whether their
-// names are right is checked with all others: see package jobspec.
+// generate prepares a workflow for values that are different in each iteration, if its requests use any. Package
+// jobspec validates their names, together with all other placeholders.
 func (j *Job) generate(w *protocol.WorkflowSpec) {
 	if strings.HasPrefix(w.Engine, load.FunctionPrefix) {
 		return
@@ -36,7 +36,7 @@ func (j *Job) generate(w *protocol.WorkflowSpec) {
 	}
 }
 
-// isOfWorkflow reports whether a name is that of a workflow's value, such as "now.iso" if a workflow is called "now".
+// isOfWorkflow reports whether a name refers to a workflow's value, as "now.iso" does if a workflow is called "now".
 func (j *Job) isOfWorkflow(name string) bool {
 	if strings.ContainsAny(name, "(+ ") {
 		return false
@@ -45,7 +45,7 @@ func (j *Job) isOfWorkflow(name string) bool {
 	return slices.ContainsFunc(j.Spec.Workflows, isOf)
 }
 
-// pause is a pause that may be random.
+// pause is a think time, which may be random.
 type pause struct {
 	mean   *time.Duration
 	spread *load.Spread

@@ -25,9 +25,9 @@ values: {at: "${now.iso+1h}"}`)
 	require.True(t, byFlags.Spec.Workflows[0].Target.Iteration.Generated)
 }
 
-// Columns, provided values and the values of workflows come first, as in jobs that were written before there was a
-// generated value with their name.
-func TestValuesOfTheJobComeBeforeGeneratedOnes(t *testing.T) {
+// Columns, provided values and the values of workflows take precedence over generated values with the same name, so
+// that adding a generated value never changes an existing job.
+func TestValuesOfTheJobOverrideGeneratedValues(t *testing.T) {
 	for name, lines := range map[string]string{
 		"a column":  "data: {file: users.csv}\nhttp: {url: '/${uuid}'}",
 		"a step":    "steps: [{name: a, provide: {uuid: {json: /id}}}, {name: b, http: {url: '/${uuid}/${a.uuid}'}}]",
@@ -45,7 +45,7 @@ func TestValuesOfTheJobComeBeforeGeneratedOnes(t *testing.T) {
 	require.Nil(t, job.Spec.Workflows[0].Target.Iteration)
 }
 
-func TestMistakesInGeneratedValuesNameTheLineAndWhatThereIs(t *testing.T) {
+func TestMistakesInGeneratedValuesNameTheLineAndTheValidNames(t *testing.T) {
 	for _, c := range []struct{ lines, want string }{
 		{"http: {url: '/${uid}'}", "job.yaml:7:17: workflows[0].http.url: ${uid}: must be ${workflow.value}, " +
 			"one of uuid, counter, random.int(1,100)"},

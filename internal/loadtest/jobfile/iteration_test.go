@@ -31,7 +31,7 @@ func parseWithFile(t *testing.T, data, lines string) (*Job, error) {
 	return Parse(filepath.Join(folder, "job.yaml"), []byte(iterations+lines+"\n"))
 }
 
-func TestStepsTakeOverWhatTheirWorkflowHas(t *testing.T) {
+func TestStepsInheritFromTheirWorkflow(t *testing.T) {
 	job, err := parseWithFile(t, "name;city;age\nann;Rom;1,5\nbob;Oslo;2\n", `
 steps:
   - name: log in

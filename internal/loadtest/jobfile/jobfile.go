@@ -42,14 +42,14 @@ type Job struct {
 	Spec       protocol.JobSpec
 	Builtin    bool // the workflows' URLs do not have a host yet: WithTarget adds it
 	Thresholds threshold.Set
-	Warnings   []string // about what is valid, but probably a mistake
+	Warnings   []string // about settings that are valid, but probably mistakes
 
 	target string   // prefix of URLs that start with a slash
 	seed   uint32   // seed of random values; 0: they differ from run to run
-	shared workflow // has the load that workflows share
+	shared workflow // holds the load that workflows share
 }
 
-// Require adds conditions to those of the job file.
+// Require adds conditions to the job's thresholds.
 func (j *Job) Require(conditions []string) error {
 	for _, text := range conditions {
 		c, err := ParseCondition(text)
@@ -87,7 +87,8 @@ func (j *Job) resolveConditions() error {
 	return nil
 }
 
-// checkIterations returns an error if a condition is about the time of iterations, and its part has none.
+// checkIterations returns an error if a condition is about the duration of iterations, but the part of the job that it
+// names has no iterations.
 func (j *Job) checkIterations(c *threshold.Condition) error {
 	iterates := func(w protocol.WorkflowSpec) bool {
 		return w.HasIterations() && (c.Of.Workflow == "" || c.Of.Workflow == w.Name)
@@ -98,7 +99,8 @@ func (j *Job) checkIterations(c *threshold.Condition) error {
 	return nil
 }
 
-// checkStep returns an error if no workflow can have the step of a condition. Only workers know the steps of functions.
+// checkStep returns an error if no workflow can have the step that a condition names. A workflow with a Go function may
+// have any step, because only workers know the function's steps.
 func (j *Job) checkStep(of threshold.Part) error {
 	var steps []string
 	for i := range j.Spec.Workflows {
@@ -134,8 +136,8 @@ type Error = yamlfile.Error
 // read.
 func Read(path string) (*Job, error) { return readFile(path, false) }
 
-// ReadJourneys is Read for a caller that sends each workflow once. A workflow then needs no rate, users or duration,
-// and may have MaxJourneySteps.
+// ReadJourneys is like Read, for a caller that runs each workflow once. A workflow then needs no rate, users or
+// duration, and may have up to MaxJourneySteps steps.
 func ReadJourneys(path string) (*Job, error) { return readFile(path, true) }
 
 func readFile(path string, loadless bool) (*Job, error) {

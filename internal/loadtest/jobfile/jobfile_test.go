@@ -173,7 +173,7 @@ workflows:
 	require.Equal(t, a.Target.Headers, b.Target.Headers)
 }
 
-// second returns good with another workflow, which begins on line 16.
+// second returns the job file in the constant good with a second workflow, which begins on line 16.
 func second(lines string) string { return good + "  - " + lines + "\n" }
 
 const whole = "name: b\n    rate: 1/s\n    duration: 1s\n    "

@@ -11,12 +11,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// MaxJourneySteps is the number of steps that a workflow may have for ReadJourneys. It is never sent to a worker, so
-// the bounds of messages do not apply.
+// MaxJourneySteps is the number of steps that a workflow may have for ReadJourneys. Such a workflow is never sent to a
+// worker, so the size limits of messages do not apply.
 const MaxJourneySteps = 1000
 
-// validateJourneys is jobspec.Validate for workflows that may have too many steps or values for a worker. These are
-// validated one step at a time.
+// validateJourneys is like jobspec.Validate, but accepts workflows that have too many steps or values for a worker. It
+// validates such a workflow one step at a time.
 func validateJourneys(spec *protocol.JobSpec) error {
 	short := *spec
 	short.Workflows = slices.Clone(spec.Workflows)
@@ -45,7 +45,7 @@ func validateJourneys(spec *protocol.JobSpec) error {
 	return nil
 }
 
-// validateSteps validates each step as the only one of a workflow in a valid job.
+// validateSteps validates each step separately, as the only step of a workflow in an otherwise valid job.
 func validateSteps(spec protocol.JobSpec, workflow int, all *load.Iteration) error {
 	spec.Workflows = slices.Clone(spec.Workflows)
 	at := func(step int) string { return fmt.Sprintf("%s.steps[%d]", workflowAt(workflow), step) }
@@ -66,7 +66,8 @@ func validateSteps(spec protocol.JobSpec, workflow int, all *load.Iteration) err
 	return nil
 }
 
-// onlyStep returns an iteration that ends with one of the steps. The earlier ones only provide its values.
+// onlyStep returns an iteration for validating step n alone. Of the earlier steps, it keeps only the values that they
+// provide.
 func onlyStep(all *load.Iteration, n int) *load.Iteration {
 	one, step := *all, all.Steps[n]
 	one.Steps, step.Once, step.Every = nil, false, 0

@@ -18,7 +18,7 @@ func TestAJourneyMayBeLongerThanAWorkflow(t *testing.T) {
 		}
 		return []byte(b.String() + last)
 	}
-	for _, pairs := range []int{70, 250} { // The first has only too many values.
+	for _, pairs := range []int{70, 250} { // 70 pairs exceed only the limit on values.
 		job, err := parse("j.yaml", journey(pairs, ""), true)
 		require.NoError(t, err)
 		require.Len(t, job.Spec.Workflows[0].Target.Iteration.Steps, 2*pairs)

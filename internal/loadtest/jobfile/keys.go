@@ -292,7 +292,7 @@ var requestKeys = []key[workflow]{
 	},
 }
 
-// answerKeys describe an answer that is OK.
+// answerKeys describe which responses count as OK.
 var answerKeys = []key[workflow]{
 	{
 		name: "checks.status", to: func(w *workflow) any { return conditions{&w.Target, load.CheckStatus} },

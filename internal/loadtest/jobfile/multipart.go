@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// multipart gives a target the form for a mapping from names to a part or a list of parts, and returns its content
-// type. It also accepts a list of such mappings, in which a name can recur after other names.
+// multipart sets the body of a target to a multipart form, and returns the content type. n maps field names to a part
+// or a list of parts. n may also be a list of such mappings, in which a name can recur after other names.
 func (r *reader) multipart(path string, n yamlfile.Node, t *load.Target) (kind string, err error) {
 	body := bodyOf{t}
 	to := multipart.NewWriter(body)
@@ -46,7 +46,7 @@ func (r *reader) multipart(path string, n yamlfile.Node, t *load.Target) (kind s
 	if err := to.Close(); err != nil {
 		return "", n.Errorf(path, "%v", err)
 	}
-	// The same file gives the same job: the boundary follows from the content.
+	// The boundary is derived from the content, so that the same file always gives the same job.
 	sum := sha256.New()
 	for _, text := range body.texts() {
 		sum.Write(bytes.ReplaceAll(*text, []byte(boundary), nil))
@@ -61,7 +61,7 @@ func (r *reader) multipart(path string, n yamlfile.Node, t *load.Target) (kind s
 	return "multipart/form-data; boundary=" + own, nil
 }
 
-// laterParts is the room that a file leaves in a body for the parts after it, in bytes.
+// laterParts is how many bytes of a body are reserved for the parts that follow a file.
 const laterParts = 16 << 10
 
 const partForm = "must be a text, or {file: PATH} or {text: TEXT} with name and type if needed"
@@ -105,7 +105,7 @@ func (r *reader) part(path string, n yamlfile.Node, field string, to *multipart.
 	return err
 }
 
-// completePart checks the keys of a part, and adds those that follow from the name of a file.
+// completePart checks the keys of a part, and adds the keys that follow from the name of its file.
 func (r *reader) completePart(path string, n yamlfile.Node, keys map[string]string) error {
 	_, isFile := keys["file"]
 	_, isText := keys["text"]
@@ -129,7 +129,8 @@ func (r *reader) completePart(path string, n yamlfile.Node, keys map[string]stri
 	return nil
 }
 
-// disposition returns the header that names a part, as browsers write it. Without the name of a file, it is a text.
+// disposition returns the Content-Disposition header of a part, as browsers write it. If file is empty, the part is a
+// text field.
 func disposition(field, file string) string {
 	escape := strings.NewReplacer(`"`, "%22", "\r", "%0D", "\n", "%0A")
 	text := `form-data; name="` + escape.Replace(field) + `"`

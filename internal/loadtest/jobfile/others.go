@@ -1,7 +1,7 @@
 package jobfile
 
-// otherKeys say what to write for the keys of other load-test tools, and for ours in a wrong place. They are in lower
-// case, without separators.
+// otherKeys maps keys of other load-test tools, and windtunnel's keys in a wrong place, to a hint on what to write
+// instead. The map's keys are in lower case, without separators.
 var otherKeys = map[string]string{
 	"vus": "write users", "concurrency": "write users", "scenarios": "write workflows, a list",
 	"executor":        "leave it out: write users and duration, users and iterations, rate and duration, or stages",
@@ -20,7 +20,7 @@ var otherKeys = map[string]string{
 
 const neededUsers = "leave it out: a rate has as many requests in flight as it needs"
 
-// otherFigures say what to write for the metrics of k6.
+// otherFigures maps the metrics of k6 to a hint on what to write instead.
 var otherFigures = map[string]string{
 	"http_req_duration": "p95 < 400ms", "http_req_failed": "error_rate < 1%", "http_reqs": "rate > 95%",
 	"checks": "success_rate > 99%", "iteration_duration": "iteration_p95 < 5s",

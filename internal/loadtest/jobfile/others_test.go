@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWordsOfOtherToolsAreAnsweredWithOurs(t *testing.T) {
+func TestKeysOfOtherToolsGetAHint(t *testing.T) {
 	const valid = "workflows: [{name: a, rate: 1/s, duration: 1s, tags: {team: shop}}]\n"
 	for text, want := range map[string]string{
 		"scenarios: {a: {}}":                                  "scenarios: unknown key: write workflows",

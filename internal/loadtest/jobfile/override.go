@@ -10,11 +10,11 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// Override replaces the load of a job file for one run, such as a short try. Its fields are the values of the flags
-// --rate, --for, --users and --iterations; those that are empty change nothing.
+// Override replaces the load of a job file for one run, such as a short trial. Its fields are the values of the flags
+// --rate, --for, --users and --iterations. Empty fields change nothing.
 type Override struct{ Rate, For, Users, Iterations string }
 
-// parsed is an Override whose values have been read; what is 0 changes nothing.
+// parsed is an Override whose values have been parsed. Zero fields change nothing.
 type parsed struct {
 	rate  load.Rate
 	takes time.Duration

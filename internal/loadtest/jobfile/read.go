@@ -14,11 +14,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// reader records the positions of values, for mistakes that are found later.
+// reader reads a job file. It records the positions of values, to locate mistakes that are found later.
 type reader struct {
 	folder string                   // base of the relative paths in the file
 	nodes  map[string]yamlfile.Node // by path: "workflows[0].http.url"
-	// implied are headers of the present workflow that follow from other keys; one without a name is the method.
+	// implied are the headers of the current workflow that follow from other keys. An entry without a name holds the
+	// method.
 	implied []load.Header
 
 	environment *environment
@@ -26,7 +27,7 @@ type reader struct {
 	weights     []uint32 // the weight of each workflow in sharing
 	warnings    []string
 	sharedFiles []*sharedFile
-	loadless    bool // loadless says that a workflow does not need a load; see ReadJourneys.
+	loadless    bool // a workflow needs no load; see ReadJourneys
 }
 
 func (r *reader) has(path string) bool {
@@ -170,7 +171,7 @@ func quoted(n yamlfile.Node) string {
 func (r *reader) set(path string, n yamlfile.Node, to any) error {
 	text, isText := n.Text()
 	switch to.(type) {
-	case *string: // "null" is a valid text. A null body has always meant that there is none.
+	case *string: // "null" is a valid text. Only for a body does null mean that there is none.
 	default:
 		isText = isText && !n.Empty()
 	}
@@ -364,7 +365,7 @@ func (r *reader) headers(path string, n yamlfile.Node, to *[]load.Header) error 
 	return nil
 }
 
-// provides reads names, each with the part of an answer from which its value is taken.
+// provides reads names, each with the part of a response from which its value is taken.
 func (r *reader) provides(path string, n yamlfile.Node, to *[]load.Provide) error {
 	const form = "must be {json: /user/token}, {header: X-Session}, {cookie: session} or {regex: 'id=([0-9]+)'}"
 	if !n.IsMapping() {

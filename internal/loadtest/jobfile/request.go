@@ -23,9 +23,9 @@ type Request struct {
 	For        string   // the duration
 	Stages     string   // instead of a rate and a duration: "0..100/s:30s,100/s:1m"
 	Arrivals   string   // if empty, "even"
-	Users      string   // instead of a rate: "20", or "0..20:30s,20:1m" instead of a duration, too
-	Pause      string   // of the users
-	Iterations string   // of each of the users, who then need no duration
+	Users      string   // instead of a rate: "20", or "0..20:30s,20:1m", which also replaces the duration
+	Pause      string   // think time of the users
+	Iterations string   // per user; no duration is needed then
 	Method     string   // if empty, GET, or POST with a body
 	Headers    []string // "Name: value"
 	// Body is sent unchanged; "@FILE" means the content of the file, and "@-" the standard input. If there is no
@@ -47,7 +47,7 @@ var requestFlags = []struct{ field, flag string }{
 	{"workflows[0].checks.status", "--expect"},
 }
 
-// Job returns the job of an equivalent file. The error names the flag.
+// Job returns the job that an equivalent job file would give. An error names the flag that is wrong.
 func (r Request) Job() (*Job, error) {
 	for _, f := range []struct {
 		flag, value, example string

@@ -25,7 +25,7 @@ func TestFlagsMakeTheJobThatAFileWouldHave(t *testing.T) {
 	require.Equal(t, file, flags)
 }
 
-func TestABodyIsAnnouncedAsWhatItIs(t *testing.T) {
+func TestTheContentTypeFollowsFromTheBody(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "body")
 	require.NoError(t, os.WriteFile(path, []byte("a=\xff\n"), 0o600))
 	for body, want := range map[string]load.Target{

@@ -11,11 +11,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// planKeys are the keys that describe the load of a workflow. At the top of a job file they describe a load that all
-// workflows without one share by their weights.
+// planKeys are the keys that describe the load of a workflow. At the top of a job file they describe a load that is
+// divided, by weight, among the workflows that have no load of their own.
 var planKeys = []string{"rate", "duration", "stages", "users", "pause", "iterations", "arrivals"}
 
-// sharedKeys returns the plan's keys as those of a job.
+// sharedKeys returns planKeys as top-level keys of a job.
 func sharedKeys() (keys []key[Job]) {
 	for _, k := range workflowKeys {
 		if !slices.Contains(planKeys, k.name) {
@@ -62,7 +62,7 @@ func (r *reader) checkLoad(i int, at string, n yamlfile.Node, w *workflow) error
 	return r.checkPlan(at, n, w)
 }
 
-// share divides the job's load over the workflows without one.
+// share divides the job's load among the workflows that have no load of their own.
 func (r *reader) share(job *Job) error {
 	first := slices.IndexFunc(planKeys, r.has)
 	if first < 0 {

@@ -22,7 +22,7 @@ type users load.Plan
 // arrivals is how requests are spread over time: evenly, or at random.
 type arrivals load.Plan
 
-// stage is a stage as it is written, before all have a common unit.
+// stage is a stage as it is written, before all stages are converted to a common unit of time.
 type stage struct {
 	from, to load.Rate
 	takes    time.Duration
@@ -77,8 +77,8 @@ func parseStage(text string, parse level, form string) (s stage, err error) {
 	return s, err
 }
 
-// stages reads stages: a list, one text with commas, as a flag has it, or a mapping of rates to times, which YAML
-// makes of "0..100/s: 30s".
+// stages reads stages in one of three forms: a list, one text with commas as in the flag, or a mapping of rates to
+// durations, which is how YAML parses "0..100/s: 30s".
 func (r *reader) stages(path string, n yamlfile.Node, parse level, form string) (all []stage, err error) {
 	add := func(n yamlfile.Node, text string) error {
 		s, err := parseStage(text, parse, form)
@@ -130,7 +130,7 @@ func (r *reader) stages(path string, n yamlfile.Node, parse level, form string) 
 	return all, nil
 }
 
-// users reads the users of a closed plan. The time of a single number is the workflow's duration: see checkPlan.
+// users reads the users of a closed plan. A single number of users lasts for the workflow's duration: see checkPlan.
 func (r *reader) users(path string, n yamlfile.Node, to *users) error {
 	plan := load.Plan{Closed: true, Pause: to.Pause, Spread: to.Spread, Iterations: to.Iterations}
 	if text, isText := n.Text(); isText && !strings.ContainsAny(text, ":,") && !strings.Contains(text, " for ") {
@@ -151,7 +151,7 @@ func (r *reader) users(path string, n yamlfile.Node, to *users) error {
 	return err
 }
 
-// target reads a stage as k6 has it: {target: 100/s, duration: 30s}, a ramp from the rate before.
+// target reads a stage in the syntax of k6, {target: 100/s, duration: 30s}, which is a ramp from the previous rate.
 func (r *reader) target(
 	path string, n yamlfile.Node, pairs []yamlfile.Pair, before load.Rate, parse level,
 ) (s stage, err error) {
@@ -229,8 +229,8 @@ func greatestDivisor(a, b uint64) uint64 {
 // iterationsTime is how long users have for their iterations, unless the workflow has a duration.
 const iterationsTime = 10 * time.Minute
 
-// checkPlan refuses a workflow without a load or a duration, or with two of them, and completes the load of a constant
-// number of users.
+// checkPlan refuses a workflow that lacks a load or a duration, or that specifies either in two ways. It also completes
+// the plan for a constant number of users.
 func (r *reader) checkPlan(at string, n yamlfile.Node, w *workflow) error {
 	if path := join(at, "users"); r.has(path) {
 		for _, name := range []string{"rate", "stages", "arrivals"} {

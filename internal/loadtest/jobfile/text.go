@@ -100,7 +100,7 @@ func Example() string {
 	return out.String()
 }
 
-// write writes one line per key, and one before each group of keys.
+// write writes one line per key, and a line with the group's name before each group of keys.
 func write(out *strings.Builder, indent string, keys []row) {
 	written := ""
 	for _, r := range keys {
@@ -132,7 +132,7 @@ func writeLine(out *strings.Builder, line, text string) {
 	fmt.Fprintf(out, "%-*s # %s\n", column, line, text)
 }
 
-// Reference returns the tables of docs/reference/job-file.md: the keys of a job, and those of a workflow.
+// Reference returns the tables of docs/reference/job-file.md: the keys of a job, and the keys of a workflow.
 func Reference() (job, workflow string) {
 	return table(describe(jobKeys)), table(describe(workflowKeys))
 }

@@ -44,14 +44,15 @@ func TestReferencePageListsEveryKey(t *testing.T) {
 	require.Equal(t, fresh, string(text), "stale: run go generate ./internal/loadtest/jobfile")
 }
 
-// withoutExample are keys of a cluster's operation, and those that need files. A new key gets an example instead.
+// withoutExample lists the keys that need no example in the docs: keys for operating a cluster, and keys that need
+// files. Give a new key an example instead of adding it here.
 var withoutExample = strings.Fields(`datacenters deadline extensions extension result_wait stuck lost_workers
 	accept_lost priority share_target windows.size windows.drift_tolerance windows.maximum_age thresholds.require
 	thresholds.failed thresholds.not_started thresholds.worker_lost thresholds.no_resources thresholds.unwindowed
 	thresholds.send_lag_p99 cores function http.body_file http.ca http.insecure http.certificate http.key data.repeat
 	data.columns data.separator data.encoding data.keep_commas`)
 
-// The tests of docs run these jobs.
+// This test only parses the jobs; the tests of the docs run them.
 func TestJobsOfThePagesAreValidAndShowEveryKey(t *testing.T) {
 	t.Setenv("SHOP_TOKEN", "secret")
 	folder, all := t.TempDir(), ""
@@ -84,9 +85,11 @@ func TestTemplateIsAValidJobFile(t *testing.T) {
 		require.LessOrEqual(t, len(line), 110, line)
 	}
 	all := regexp.MustCompile(`(?m)^ *# (stages|users|pause|iterations|weight): .*\n`).ReplaceAllString(Template(), "")
-	all = regexp.MustCompile(`(?m)^# (rate|duration|arrivals): .*\n`).ReplaceAllString(all, "") // workflows have them
+	// The workflows set these keys.
+	all = regexp.MustCompile(`(?m)^# (rate|duration|arrivals): .*\n`).ReplaceAllString(all, "")
 	all = regexp.MustCompile(`(?m)^( *)# `).ReplaceAllString(all, "$1")
-	instead := regexp.MustCompile(`(?m)^ *(json|form|multipart|body_file|bearer): .*\n`) // of body and basic
+	// Alternatives to body and basic.
+	instead := regexp.MustCompile(`(?m)^ *(json|form|multipart|body_file|bearer): .*\n`)
 	first, checks, _ := strings.Cut(all, "checks:")
 	all = instead.ReplaceAllString(first, "") + "checks:" + checks
 	all = strings.Replace(all, "function:", "# function:", 1) // instead of steps
@@ -127,7 +130,7 @@ func checkKeys[T any](t *testing.T, keys []key[T], at string, file func(lines st
 	name := besideFiles(t)
 	bounds := regexp.MustCompile(`^(\S+) to (\S+)$`)
 	for _, k := range keys {
-		// a mapping with this key and the required ones
+		// parse parses a mapping that has this key and the required keys.
 		parse := func(value string) error {
 			lines := ""
 			for _, other := range keys {

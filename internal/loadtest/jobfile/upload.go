@@ -32,7 +32,8 @@ func (b bodyOf) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// sendFile appends a file to a body. If the job would then carry over limit bytes of that body, workers read the file.
+// sendFile appends a file to a body. If the job would then carry more than limit bytes of that body, the job carries
+// only a reference, and the workers read the file themselves.
 func (r *reader) sendFile(path string, n yamlfile.Node, name string, limit int, to bodyOf) error {
 	at := name
 	if !filepath.IsAbs(name) {

@@ -67,13 +67,13 @@ func setText(to any, text string) (err error) {
 // word is a text in which an unquoted null means that there is no value.
 type word string
 
-// statuses are a status, or a list of them.
+// statuses is an HTTP status, or a list of statuses.
 type statuses string
 
 // inverted is a bool that stores the negation of the value in the job file.
 type inverted bool
 
-// hosts are a list of hosts, or one of them.
+// hosts is a list of hosts, which may also be written as a single host.
 type hosts []string
 
 // method is an HTTP method.
@@ -155,8 +155,8 @@ func parseShare(text string) (float64, error) {
 	return v / 100, nil
 }
 
-// units are units of time with their usual spellings. Each is a multiple of a unit that time.ParseDuration knows: a day
-// has count 24 and of "h".
+// units are units of time with their usual spellings. Each is a multiple of a unit that time.ParseDuration knows: for
+// example, a day is 24 times "h".
 var units = []struct {
 	names []string
 	count time.Duration

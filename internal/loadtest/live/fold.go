@@ -7,7 +7,7 @@ import (
 	"golang.org/x/term"
 )
 
-// Width returns the columns of a terminal; 0 if the file is nil, or no terminal with a size.
+// Width returns the number of columns of a terminal, or 0 if the file is nil, is not a terminal, or has no size.
 func Width(file *os.File) int {
 	if file == nil {
 		return 0
@@ -16,8 +16,9 @@ func Width(file *os.File) int {
 	return max(width, 0)
 }
 
-// Fold breaks the lines of a text that are wider than a terminal, which would break them within words and numbers. The
-// rest of a line is indented. A word that is too long, such as a URL, stays whole. Nothing changes for a width of 0.
+// Fold wraps the lines of a text that are wider than a terminal, because the terminal would break them within words and
+// numbers. Continuation lines are indented. A word that is too long, such as a URL, stays whole. Nothing changes for a
+// width of 0.
 func Fold(text string, width int) string {
 	if width < minWidth {
 		return text

@@ -20,7 +20,7 @@ type Screen struct {
 	mu     sync.Mutex
 	draw   func(width, height int, colour bool) []string // nil before the first Show
 	drawn  []string                                      // what is on the terminal now
-	width  int                                           // the terminal's width when drawn was drawn
+	width  int                                           // the terminal's width at the last redraw
 	closed bool
 }
 
@@ -74,7 +74,7 @@ func (s *Screen) Above(file io.Writer) io.Writer { return &above{screen: s, file
 type above struct {
 	screen *Screen
 	file   io.Writer
-	rest   []byte // a line without its end; guarded by the screen's lock
+	rest   []byte // an incomplete line; guarded by the screen's lock
 }
 
 func (a *above) Write(p []byte) (int, error) {

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// terminal interprets what a Screen writes: text, line ends, "cursor up", and "clear" for a line, its rest and
-// everything below.
+// terminal interprets what a Screen writes: text, line ends, and the escape sequences that move the cursor up, clear a
+// line, clear the rest of a line, and clear everything below.
 type terminal struct {
 	rows []string
 	row  int

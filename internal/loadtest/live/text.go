@@ -74,7 +74,7 @@ func text(s string, limit int) string {
 	return out.String()
 }
 
-// cut returns the beginning of a text without colours.
+// cut truncates a text that has no colours to limit columns.
 func cut(s string, limit int) string {
 	used := 0
 	for i, r := range s {

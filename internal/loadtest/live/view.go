@@ -19,7 +19,7 @@ type View struct {
 	Status  protocol.JobStatus
 	Elapsed time.Duration  // time since the job was accepted
 	Series  *series.Series // nil before the first measurement
-	Silence time.Duration  // how long the gate has not answered
+	Silence time.Duration  // how long the gate has not responded
 }
 
 // Sizes of the view. A smaller terminal shows less.
@@ -81,11 +81,11 @@ func (v *View) headline(width int) string {
 	return paint(bold, name) + "  " + paint(colour, end)
 }
 
-// silent is how long a gate may be silent before the view says so: a client polls one that has nothing to report
+// silent is how long a gate may be silent before the view says so. If a gate has nothing to report, a client polls it
 // every 5 s.
 const silent = 7 * time.Second
 
-// progress is a bar: how much of the plan has ended.
+// progress returns a bar that shows how many of the planned requests have ended.
 func (v *View) progress(width int) string {
 	t, _, planned := v.Status.InRequests()
 	if v.Status.State == protocol.JobUnknown {
@@ -114,7 +114,7 @@ func (v *View) finished() []series.Point {
 	return points
 }
 
-// rates shows the requests that were sent, the answers and the errors over time, a row each.
+// rates shows the sent requests, the responses and the errors over time, in one row each.
 func (v *View) rates(points []series.Point, width int) []string {
 	if len(points) == 0 {
 		return nil

@@ -92,7 +92,7 @@ func TestNamesCannotControlTheTerminal(t *testing.T) {
 	}
 }
 
-// Until the gate has answered, nothing is known of the job.
+// Until the gate has responded, nothing is known of the job.
 func TestViewBeforeTheFirstStatus(t *testing.T) {
 	shown := strings.Join((&View{Name: "j"}).Lines(80, 24, false), "\n")
 	require.Contains(t, shown, "j  waiting for the gate")

@@ -1,7 +1,7 @@
 // Package metrics serves the state of a node to Prometheus.
 //
 //	Handler(Of(version, name, gate))    the handler of /metrics
-//	Metrics("gate")                     what it has, with the meaning
+//	Metrics("gate")                     the metrics of a role, with their descriptions
 //	Ready, Alive                        the handlers of /readyz and /healthz
 //
 // Each metric is read when Prometheus scrapes the node: nothing is counted twice, and a node that is not scraped does

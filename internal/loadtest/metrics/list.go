@@ -18,8 +18,8 @@ type Metric struct {
 	Labels []string
 }
 
-// Metrics returns the metrics of a role, or those that every role has for "". Besides them, each counter of
-// a role is a metric, windtunnel_ROLE_NAME_total.
+// Metrics returns the metrics of a role, or the metrics common to all roles if role is "". In addition, each counter of
+// a role is exported as windtunnel_ROLE_NAME_total.
 func Metrics(role string) []Metric {
 	switch role {
 	case "gate":
@@ -107,7 +107,7 @@ func (m Metric) gauge(v float64, labels ...string) prometheus.Metric {
 	return prometheus.MustNewConstMetric(m.desc(), prometheus.GaugeValue, v, inUTF8(labels)...)
 }
 
-// tagged is a metric with labels besides its own.
+// tagged is a metric with extra labels for the tags of a workflow or step.
 type tagged struct{ *prometheus.Desc }
 
 func (m Metric) with(tags prometheus.Labels) tagged {
@@ -128,8 +128,8 @@ func (m tagged) outcomes(n *stats.Counts, emit func(prometheus.Metric), labels .
 	}
 }
 
-// inUTF8 returns labels that Prometheus accepts: other bytes are escaped. Names come from the flags of any node that
-// reaches a gate, and a label that is not accepted is a panic.
+// inUTF8 escapes invalid UTF-8 in label values. Names come from the flags of any node that reaches a gate, and the
+// Prometheus library panics on an invalid label.
 func inUTF8(labels []string) []string {
 	out := make([]string, len(labels))
 	for i, label := range labels {

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// A flag typed in a Latin-1 terminal is no UTF-8. It must not end the gate that is scraped.
-func TestNamesThatAreNoUTF8AreEscaped(t *testing.T) {
+// A flag typed in a Latin-1 terminal is not valid UTF-8. It must not crash the gate when Prometheus scrapes it.
+func TestNamesWithInvalidUTF8AreEscaped(t *testing.T) {
 	node := Node{name: "caf\xe9", collect: func(emit func(prometheus.Metric)) {
 		emit(datacenterCores.gauge(1, "dc-\xe8"))
 		emit(datacenterCores.gauge(2, "dc-\xe9"))

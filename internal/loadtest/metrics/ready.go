@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Ready returns the handler of /readyz for the nodes of this process: 200 if all can do their work or stand by to do
-// it, and otherwise 503 with a line for each that cannot, which says why.
+// Ready returns the handler of /readyz for the nodes of this process. It responds with 200 if every node can do its
+// work or is a standby. Otherwise it responds with 503, and a line with the reason for each node that is not ready.
 func Ready(nodes ...Node) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		var problems strings.Builder
@@ -26,7 +26,7 @@ func Ready(nodes ...Node) http.Handler {
 	})
 }
 
-// Alive is the handler of /healthz: a process that answers is alive.
+// Alive is the handler of /healthz: a process that responds is alive.
 func Alive(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	fmt.Fprintln(w, "alive")

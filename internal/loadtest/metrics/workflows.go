@@ -76,8 +76,8 @@ func partsOf(j *gate.JobReport, w *protocol.WorkflowSpec) []part {
 	return all
 }
 
-// tagLabels returns tags as labels. The prefix keeps them apart from those of Prometheus. Of two tags that have one
-// label, the later one counts.
+// tagLabels returns tags as labels. A prefix keeps them apart from Prometheus's own labels. If two tags map to the same
+// label, the later tag wins.
 func tagLabels(tags []load.Tag) prometheus.Labels {
 	labels := prometheus.Labels{}
 	for _, tag := range tags {
@@ -91,7 +91,8 @@ var buckets = []float64{
 	.001, .002, .003, .005, .007, .01, .02, .03, .05, .07, .1, .2, .3, .5, .7, 1, 2, 3, 5, 7, 10, 30, 60,
 }
 
-// histogram returns a sketch as a histogram. A time within 1 % of a bound may be on its other side.
+// histogram returns a sketch as a histogram. A time within 1 % of a bucket's bound may be counted in the adjacent
+// bucket.
 func (m tagged) histogram(s *stats.Sketch, labels ...string) prometheus.Metric {
 	upTo := make(map[float64]uint64, len(buckets))
 	for _, bound := range buckets {

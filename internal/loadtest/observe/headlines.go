@@ -11,13 +11,14 @@ import (
 )
 
 const (
-	maxReadings = 8                // at once
-	maxReadTime = time.Minute      // of one result
-	maxUnused   = time.Minute      // how long a headline is kept that nobody asks for
+	maxReadings = 8                // concurrent reads of results
+	maxReadTime = time.Minute      // for reading one result
+	maxUnused   = time.Minute      // how long a headline is kept if nobody asks for it
 	rereadAfter = 10 * time.Second // an incomplete result may be revised
 )
 
-// Headlines reads the rows of a list of jobs. It is safe for concurrent use.
+// Headlines reads and caches the headline of each job in a list: the verdict and main figures in the job's row. It is
+// safe for concurrent use.
 type Headlines struct {
 	gate  *client.Client
 	slots chan struct{} // has an element for each reading that asks the gate
@@ -42,8 +43,8 @@ func NewHeadlines(gate *client.Client) *Headlines {
 	return &Headlines{gate: gate, slots: make(chan struct{}, maxReadings), rows: map[string]*row{}}
 }
 
-// Of returns the headlines of some jobs, as far as they are known when ctx ends. The others are nil, and a later call
-// may have them.
+// Of returns the headlines of some jobs. A headline that is not known when ctx ends is nil, and a later call may return
+// it.
 func (h *Headlines) Of(ctx context.Context, jobs []string) []*results.Headline {
 	for _, reading := range h.startReadings(jobs) {
 		select {

@@ -1,5 +1,5 @@
-// Package observe gives the views of a job that do not control it their figures and their verdict: the pages of a gate
-// and of `run --web`, `list`, `status`, and the results that a gate keeps.
+// Package observe computes the figures and the verdict for the read-only views of a job: the pages of a gate and of
+// `run --web`, `list`, `status`, and the results that a gate keeps.
 //
 //	Read(ctx, gate, status)   the document of a job, once
 //	Attach, Watch             a Job, whose Document follows the job until its result
@@ -47,7 +47,7 @@ type Job struct {
 	polls polls
 }
 
-// Watch returns the job of a session that already feeds course.
+// Watch returns the job of a session that already records its time series in course.
 func Watch(gate *client.Client, s *client.Session, c criteria.Criteria, course *series.Recorder) *Job {
 	return &Job{gate: gate, session: s, criteria: c, course: course}
 }
@@ -94,7 +94,8 @@ func (j *Job) Wait(ctx context.Context) error {
 // pollTimeout bounds the time for which Document waits for the gate.
 const pollTimeout = 500 * time.Millisecond
 
-// Document returns the job as it is now. Until its result has arrived, the document is live, and asks the gate.
+// Document returns the job as it is now. Until the result has arrived, Document polls the gate, and returns a live
+// document.
 func (j *Job) Document() *results.Document {
 	select {
 	case <-j.course.Ended():
@@ -103,7 +104,7 @@ func (j *Job) Document() *results.Document {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), pollTimeout)
 	defer cancel()
-	status, err := j.gate.StatusWithIncident(ctx, j.session.Job()) // Pushes lack the measured totals.
+	status, err := j.gate.StatusWithIncident(ctx, j.session.Job()) // Pushed statuses lack the measured totals.
 	j.mu.Lock()
 	j.polls.take(time.Now(), status, err, j.session.Books().Status)
 	known := j.polls

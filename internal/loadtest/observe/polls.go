@@ -15,13 +15,13 @@ const staleAfter = 5 * time.Second
 
 // polls is what the polls of a gate have shown of a job so far.
 type polls struct {
-	status    protocol.JobStatus // the newest
-	failure   error              // of the last poll
+	status    protocol.JobStatus // the newest status
+	failure   error              // the error of the last poll
 	responded time.Time          // when a poll last succeeded
-	advanced  time.Time          // when the totals were first seen as they are now, or the job was last not running
+	advanced  time.Time          // when the totals last changed, or the job was last seen not running
 }
 
-// take records a poll. pushed is the newest status of the session, which replaces the response if there is none.
+// take records a poll. pushed is the newest status that the session has received, which is used if the poll has failed.
 func (p *polls) take(now time.Time, status protocol.JobStatus, err error, pushed protocol.JobStatus) {
 	p.failure = err
 	switch {
@@ -39,7 +39,8 @@ func (p *polls) take(now time.Time, status protocol.JobStatus, err error, pushed
 	p.status = status
 }
 
-// isRunning reports whether workers have load of a job. They report each window then, also while it is paused.
+// isRunning reports whether workers are running the load of a job. They then report every window, even while the job is
+// paused.
 func isRunning(s *protocol.JobStatus) bool {
 	for _, w := range s.Workflows {
 		if w.State == protocol.WorkflowRunning {

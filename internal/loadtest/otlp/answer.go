@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// refusal is why a collector has not taken a report.
+// refusal is why a collector has not accepted a report.
 type refusal struct {
 	text  string
 	again bool          // the collector may accept the report later
@@ -22,7 +22,7 @@ type refusal struct {
 
 func (r *refusal) Error() string { return r.text }
 
-// read returns what a collector has to say about a report that it has taken, or a *refusal.
+// read reads a collector's response. It returns the collector's warning about an accepted report, or a *refusal.
 func read(answer *http.Response, now time.Time) (warning string, err error) {
 	body, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // so that the connection can be used again
 	isMessage := strings.HasPrefix(answer.Header.Get("Content-Type"), "application/x-protobuf")
@@ -50,7 +50,7 @@ func read(answer *http.Response, now time.Time) (warning string, err error) {
 	return "", r
 }
 
-// retryAfter parses the header of that name: seconds, or a time.
+// retryAfter parses a Retry-After header, which holds seconds or a date.
 func retryAfter(value string, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(value, 10, 31); err == nil {
 		return time.Duration(seconds) * time.Second
@@ -61,7 +61,7 @@ func retryAfter(value string, now time.Time) time.Duration {
 	return 0
 }
 
-// shown returns a text of a collector for the terminal.
+// shown makes a collector's message safe to print on a terminal.
 func shown(text []byte) string {
 	line := strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {

@@ -24,7 +24,7 @@ type Config struct {
 	Delta     bool // send what is new since the last report, not the sums since the start
 	TLS       *tls.Config
 	Resource  map[string]string // attributes of everything that is sent
-	Transport http.RoundTripper // nil: one with TLS
+	Transport http.RoundTripper // nil selects a default transport with TLS
 }
 
 // temporality is the variable that says whether metrics are sums since the start.

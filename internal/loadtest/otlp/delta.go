@@ -72,7 +72,8 @@ func sumSince(before, now *metricspb.NumberDataPoint) *metricspb.NumberDataPoint
 	}
 }
 
-// histogramSince subtracts buckets. The shortest and the longest time since then are not known.
+// histogramSince subtracts the buckets of before from the buckets of now. The minimum and maximum of the difference are
+// not known.
 func histogramSince(before, now *metricspb.ExponentialHistogramDataPoint) *metricspb.ExponentialHistogramDataPoint {
 	if before == nil {
 		return now

@@ -32,13 +32,13 @@ type Exporter struct {
 	taken    []*metricspb.Metric // the state that the collector has, for Delta
 	failures int                 // failed reports since the last success
 
-	busy      error // set if the collector has asked to be left alone until busyUntil
+	busy      error // set if the collector has asked for no reports until busyUntil
 	busyUntil time.Time
 	said      []string // problems that were reported
 }
 
-// Start sends what a job has measured, every Interval, until Stop. problem is called once for each reason why something
-// was not sent, or not taken.
+// Start sends what a job has measured, every Interval, until Stop. problem is called once for each reason why a report
+// was not sent, or not accepted.
 func Start(config Config, job Job, problem func(error)) *Exporter {
 	e := newExporter(config, job, problem)
 	go e.run()
@@ -70,8 +70,8 @@ func (e *Exporter) Stop() {
 const (
 	// patience is how many reports in a row may fail before the user is warned. The next report replaces a lost one.
 	patience = 3
-	// maxLast is how long the last report waits for a collector that asks for time, and maxBackoff about the longest
-	// pause without such a request.
+	// maxLast is how long the last report waits for a collector that responds with Retry-After. maxBackoff is about the
+	// longest pause between retries without that header.
 	maxLast, maxBackoff = 30 * time.Second, 30 * time.Second
 )
 
@@ -93,8 +93,8 @@ func (e *Exporter) run() {
 	}
 }
 
-// last sends the final state. Nothing follows that would make up for it, so it is tried for as long as one request may
-// take, and for longer if the collector asks for that.
+// last sends the final state. No later report can replace it, so it is retried for the duration of the request timeout,
+// and for longer if the collector responds with Retry-After.
 func (e *Exporter) last() {
 	pause, err := max(0, time.Until(e.busyUntil)), e.busy
 	for waited, limit := time.Duration(0), maxLast; ; {
@@ -118,7 +118,7 @@ func (e *Exporter) last() {
 	}
 }
 
-// say reports a problem, each only once.
+// say reports a problem, unless it was reported before.
 func (e *Exporter) say(err error) {
 	var withURL *url.Error // unwrapped below, or the message would name the URL twice
 	if errors.As(err, &withURL) {
@@ -155,7 +155,7 @@ func (e *Exporter) report() (pause time.Duration, err error) {
 	backoff = backoff/2 + rand.N(backoff) // so that many clients do not come back at once
 	var refused *refusal
 	switch {
-	case !errors.As(err, &refused): // no answer
+	case !errors.As(err, &refused): // no response
 		return backoff, err
 	case !refused.again:
 		return 0, err
@@ -166,9 +166,9 @@ func (e *Exporter) report() (pause time.Duration, err error) {
 	return backoff, err
 }
 
-// send sends metrics once. The error is a *refusal if the collector has answered.
+// send sends metrics once. The error is a *refusal if the collector has responded.
 func (e *Exporter) send(metrics []*metricspb.Metric) (warning string, err error) {
-	// The request of the protocol has the same encoding as this message.
+	// OTLP's export request has the same encoding as MetricsData.
 	body, err := proto.Marshal(&metricspb.MetricsData{ResourceMetrics: []*metricspb.ResourceMetrics{{
 		Resource: &resourcepb.Resource{Attributes: attributes(e.config.Resource)},
 		ScopeMetrics: []*metricspb.ScopeMetrics{{

@@ -20,7 +20,7 @@ type Job struct {
 	Version  string // of windtunnel
 	Started  time.Time
 	Counted  func() []series.Total // by datacenter and workflow, so far
-	// Tags returns the tags of a workflow, or with a name those of one of its steps. They are attributes, too.
+	// Tags returns the tags of a workflow, or of one of its steps if step is not empty. Tags are sent as attributes.
 	Tags func(workflow, step string) map[string]string
 }
 

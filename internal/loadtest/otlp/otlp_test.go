@@ -22,7 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// environment returns variables by name.
+// environment returns a getenv function for the given names and values.
 func environment(pairs ...string) func(string) string {
 	return func(name string) string {
 		for i := 0; i < len(pairs); i += 2 {
@@ -161,7 +161,7 @@ func TestACollectorThatRefusesIsReportedOnce(t *testing.T) {
 	require.Empty(t, problems)
 }
 
-// answering is a collector that answers with one status after another, and then with 200 and a body.
+// answering starts a collector that responds with the given statuses in turn, and then with 200 and a body.
 func answering(
 	t *testing.T, body, retryAfter string, statuses ...int,
 ) (url string, received chan *metricspb.MetricsData) {
@@ -219,7 +219,7 @@ func TestTheLastReportIsRepeatedAsTheCollectorAsks(t *testing.T) {
 	require.Len(t, received, 3)
 	require.Greater(t, pauses[2], pauses[1]/3, "longer each time, but at random")
 
-	for _, status := range []int{400, 413, 500} { // nothing else may be repeated
+	for _, status := range []int{400, 413, 500} { // other statuses must not be retried
 		url, received = answering(t, "", "1", status)
 		_, problems = last(t, url)
 		require.Len(t, received, 1)
@@ -227,7 +227,7 @@ func TestTheLastReportIsRepeatedAsTheCollectorAsks(t *testing.T) {
 	}
 }
 
-func TestWhatACollectorRejectsIsSaid(t *testing.T) {
+func TestACollectorsRejectionsAreReported(t *testing.T) {
 	message := func(number protowire.Number, text []byte) []byte {
 		return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), text)
 	}

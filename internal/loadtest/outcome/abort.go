@@ -8,10 +8,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// A client aborts a job by cancelling it, and the gate keeps nothing of that but the reason. So the reason has a fixed
-// form, from which all other viewers of the job reach the same verdict. Clients of all versions write this form.
+// A client aborts a job by cancelling it, and the gate records only the reason for the cancellation. So the reason has
+// a fixed form, from which all other viewers of the job reach the same verdict. Clients of all versions write this
+// form.
 
-// Unguarded begins the reason of a cancellation because the aborting thresholds cannot be checked.
+// Unguarded is the prefix of the cancellation reason that a client gives when it cannot check the aborting thresholds.
 const Unguarded = "`or abort` cannot be checked"
 
 const byInterimSuffix = ", by interim totals"

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// changesOf returns changes as results have them: one for all workflows that a request has changed at the same moment.
+// changesOf converts changes of the load to the format of results. It merges the changes that one request has made to
+// several workflows at the same moment.
 func changesOf(all []protocol.WorkflowChange) (out []results.Change) {
 	for i, c := range all {
 		if i > 0 && all[i-1].Key == c.Key && all[i-1].Change == c.Change {
@@ -39,7 +40,7 @@ func changeLines(all []results.Change) (lines []string) {
 	return lines
 }
 
-// Paused reports whether a job runs, and all workflows that do are paused.
+// Paused reports whether a job is running, and all of its running workflows are paused.
 func Paused(s protocol.JobStatus) bool {
 	paused := false
 	for _, w := range s.Workflows {
@@ -54,8 +55,8 @@ func Paused(s protocol.JobStatus) bool {
 	return paused && s.State == protocol.JobRunning
 }
 
-// changedPlan returns the descriptions of the workflows' load with their changes, so that nobody takes a run that was
-// changed for one that was not.
+// changedPlan returns the descriptions of the workflows' load with their changes, so that nobody mistakes a changed run
+// for a run of the original plan.
 func (e *Ending) changedPlan() []results.Plan {
 	plans := slices.Clone(e.Plan)
 	for i := range plans {

@@ -16,7 +16,8 @@ import (
 )
 
 // Violated returns the first aborting condition that is crossed, or nil. It is called while the job runs. totals are
-// the newest that the gate has reported, or nil; unlike the course, they need neither windows nor a ledger.
+// the newest totals that the gate has reported, or nil. Unlike the time series in course, they need neither windows nor
+// a ledger.
 func Violated(t threshold.Set, course *series.Recorder, totals *measured.Totals) *results.Threshold {
 	return ViolatedByInterim(t, course, totals, false)
 }
@@ -24,8 +25,9 @@ func Violated(t threshold.Set, course *series.Recorder, totals *measured.Totals)
 // interimSpread is how far apart the interim totals of two workers may end.
 const interimSpread = 2 * time.Second
 
-// ViolatedByInterim is like Violated for totals with interim sums, which are newer than the course. If they are whole,
-// rates are judged by them too, over the span that is most favorable to the target.
+// ViolatedByInterim is like Violated for totals with interim sums, which are newer than the time series in course. If
+// whole is set, no worker is missing from the totals, and rates are judged by the totals too, over the span that is
+// most favorable to the target.
 func ViolatedByInterim(
 	t threshold.Set, course *series.Recorder, totals *measured.Totals, whole bool,
 ) *results.Threshold {
@@ -110,7 +112,7 @@ func loadSoFar(c *threshold.Condition, totals *measured.Totals) time.Duration {
 	return own.Span()
 }
 
-// atLeast begins a figure that counts the waiting times of requests in flight.
+// atLeast is the prefix of a figure that includes the waiting times of requests in flight.
 const atLeast = "at least "
 
 // judgeSoFar judges a running job, for which only the faults of the load generator are known as uncertainties. The
@@ -137,11 +139,12 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 	return judged
 }
 
-// judge applies the one rule: a condition holds if its whole range does, is crossed if its whole range is, and is
-// otherwise undecided. The range has the uncertainties with the given causes, or all of them.
+// judge decides a condition by the range of values that its figure can have. The condition holds if the whole range
+// meets the limit, is crossed if the whole range exceeds it, and is otherwise undecided. The range includes the
+// uncertainties with the given causes, or all uncertainties if no cause is given.
 //
-// An uncertainty that the job tolerates takes no pass away, unless it may have caused the pass. None turns a crossed
-// measurement into a pass.
+// An uncertainty that the job tolerates leaves a pass intact, unless it may have caused the pass. No uncertainty turns
+// a crossed measurement into a pass.
 func (p *part) judge(causes ...string) results.Threshold {
 	c := p.condition
 	out := results.Threshold{Name: c.Name, Limit: c.Bound, Crossed: true, Unmeasured: true, Default: c.Default}
@@ -187,7 +190,7 @@ func (p *part) judge(causes ...string) results.Threshold {
 	return out
 }
 
-// rangeOf returns a range as results have it.
+// rangeOf converts a range to the format of results.
 func rangeOf(figure threshold.Figure, r threshold.Range) *results.Range {
 	if figure == threshold.Quantile || figure == threshold.Mean {
 		return results.RangeOf(r.Low/float64(time.Millisecond), r.High/float64(time.Millisecond))

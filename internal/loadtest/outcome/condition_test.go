@@ -16,8 +16,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// courseOf returns the course of a job of some seconds. In each, both datacenters send ten requests for wf: nine take
-// 10 ms in dc-a and 20 ms in dc-b, one fails after 100 ms. In the first second all take a second.
+// courseOf returns the time series of a job that lasts some seconds. In each second, both datacenters send ten requests
+// for the workflow wf: nine take 10 ms in dc-a and 20 ms in dc-b, and one fails after 100 ms. In the first second, all
+// requests take a second.
 func courseOf(seconds int) *series.Recorder {
 	plan := load.Plan{Rate: load.PerSecond(20), Duration: time.Duration(seconds) * time.Second}
 	course := series.New(series.Config{
@@ -74,7 +75,7 @@ func thresholdsOf(r *protocol.JobResult, t threshold.Set, course *series.Recorde
 	return e.Thresholds
 }
 
-// withRequests lets each iteration of the first workflow have one request, and as many others as it had arrivals.
+// withRequests turns the arrivals of the first workflow into iterations with one request each.
 func withRequests(r *protocol.JobResult) {
 	w, sum := &r.Workflows[0], &r.Books.Sum
 	w.Requests = &stats.Requests{Counts: sum.Applied, Measures: r.Measures, Causes: r.Causes}
@@ -169,7 +170,7 @@ func TestTheRateOfARunningJobDoesNotFollowItsNewerTotals(t *testing.T) {
 	require.InDelta(t, rate, e.Document().Rate, 1e-9)
 }
 
-// The result has the steps at its end only.
+// The result includes the steps only once the job has ended.
 func TestStepsOfARunningJobAreShown(t *testing.T) {
 	steps := (&Ending{Result: result(protocol.JobRunning), Course: courseOf(3)}).Document().Workflows[0].Steps
 	require.Len(t, steps, 1)
@@ -188,7 +189,7 @@ func TestPlansAreDescribed(t *testing.T) {
 
 func TestLostLoadCountsWithAWarmUp(t *testing.T) {
 	r := result(protocol.JobCompleted)
-	r.Books.Lines[0].Planned += 100 // a lost worker had them
+	r.Books.Lines[0].Planned += 100 // requests of a lost worker
 	all := thresholdsOf(r, conditions(t, time.Second, "rate > 95%"), courseOf(6))
 	require.Equal(t, "50%", all[len(all)-1].Seen)
 	require.True(t, all[len(all)-1].Crossed)

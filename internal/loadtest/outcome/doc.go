@@ -8,8 +8,8 @@
 //	Status, StatusJSON                a job's state with its document, for `windtunnel status`
 //	State, Workflow, Sent, Errors     the progress of a running job, with its warm-up
 //
-// A rate per second takes its duration from the plans: see series.Span. Its range is unbounded unless its part has run
-// whole, or has lost no more than the job tolerates.
+// A rate per second takes its duration from the plans: see series.Span. Its range is unbounded unless its part of the
+// job has run completely, or has lost no more load than the job tolerates.
 //
 // The package has no side effects and counts nothing itself: stats.Reconciliation determines whether the counts of
 // a result add up.

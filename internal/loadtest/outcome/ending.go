@@ -14,9 +14,9 @@ type Ending struct {
 	Status      protocol.JobStatus // the newest status, with the reasons why workflows ended
 	Thresholds  []results.Threshold
 	Interrupted bool               // the user did not want to wait for the result
-	Aborted     *results.Threshold // the run was cancelled since this one was crossed
+	Aborted     *results.Threshold // the crossed threshold for which the run was cancelled
 	ByInterim   bool               // Aborted was crossed by interim totals, which may lack some workers
-	Unguarded   bool               // it was cancelled since its aborting thresholds could not be checked
+	Unguarded   bool               // the run was cancelled because its aborting thresholds could not be checked
 
 	// What only the client knows, for results.json.
 	Started    time.Time

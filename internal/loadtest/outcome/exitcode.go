@@ -21,7 +21,8 @@ func (e *Ending) ExitCode() int {
 	return code
 }
 
-// isByGate reports whether the gate, and no user, has cancelled a job. Gates of all versions send these messages.
+// isByGate reports whether the gate itself, rather than a user, has cancelled a job. Gates of all versions send these
+// messages.
 func isByGate(message string) bool {
 	return strings.HasPrefix(message, "cancelled: no client has followed it") ||
 		strings.HasPrefix(message, "the gate was stopped")
@@ -36,7 +37,8 @@ func (e *Ending) IsRefused() bool {
 	return e.Result.State == protocol.JobFailed && slices.ContainsFunc(e.Result.Workflows, isRefused)
 }
 
-// verdict returns the exit code and its reason. Evidence against the target comes before any doubt about the run.
+// verdict returns the exit code and its reason. Evidence against the target takes precedence over any doubt about the
+// run.
 func (e *Ending) verdict() (code int, reason string) {
 	r := e.Result
 	isCancelled := r.State == protocol.JobCancelled
@@ -87,8 +89,9 @@ func (e *Ending) verdict() (code int, reason string) {
 	return exitcode.OK, cmp.Or(e.first(func(t *results.Threshold) bool { return t.Accepted }), reason)
 }
 
-// targetFailure returns the evidence against the target, or "". That no request has succeeded is evidence only if
-// requests have failed, and no lost worker has reported a success. After successes in the warm-up, none may be missing.
+// targetFailure returns the evidence against the target, or "". A lack of successful requests is evidence only if
+// requests have failed, and no lost worker has reported a success. If requests have succeeded in the warm-up, the job's
+// accounting must also be complete.
 func (e *Ending) targetFailure() string {
 	r, why := e.Result, e.first(blamesTarget)
 	if n := sumOf(r).Applied; n.Errors() > 0 && r.Books.Sum.Refused.OK == 0 && (n.OK == 0 || r.Books.Balanced()) {
@@ -144,7 +147,7 @@ func explain(t *results.Threshold) string {
 	return fmt.Sprintf("%s (%s is %s, limit %s)", t.Meaning, t.Name, t.Seen, t.Limit)
 }
 
-// The kinds of crossed thresholds.
+// isUndecided and the following functions classify crossed thresholds.
 func isUndecided(t *results.Threshold) bool { return t.Undecided }
 func isCertain(t *results.Threshold) bool   { return t.Crossed && !t.Undecided && !t.Accepted }
 func byGenerator(t *results.Threshold) bool { return t.Name == sendLag || t.Name == noResources }
@@ -155,8 +158,8 @@ func blamesTarget(t *results.Threshold) bool {
 	return isCertain(t) && !t.Unmeasured && !byGenerator(t) && !isWorkerLost(*t)
 }
 
-// judged returns the counts and the generator delay of the requests after the warm-up, or of all if those are not
-// known.
+// judged returns the counts and the generator delay of the requests after the warm-up. If these are not known, it
+// returns the figures of all requests.
 func (e *Ending) judged(warmUp time.Duration) (stats.Counts, *stats.Sketch) {
 	if m := e.Result.Measured; m != nil && m.WarmUp == warmUp && !m.Inexact {
 		sum := series.MeasuredBy(m).Of("", "")
@@ -177,7 +180,8 @@ func (e *Ending) uncheckedErrors() (rate float64, text string) {
 
 const noneSucceeded = "no request succeeded"
 
-// noSuccess says so if no request has succeeded, or all have failed after the warm-up. Otherwise it returns "".
+// noSuccess returns a message if no request has succeeded, or if all requests after the warm-up have failed. Otherwise
+// it returns "".
 func (e *Ending) noSuccess() string {
 	if n := sumOf(e.Result); n.Applied.OK == 0 && n.Applied.Errors() > 0 && !e.Result.Books.Balanced() {
 		return noneSucceeded + ", of those that were reported"
@@ -191,7 +195,7 @@ func (e *Ending) noSuccess() string {
 	return ""
 }
 
-// outageOf returns the first outage of the cluster that may have cost a job its time, if its time has run out.
+// outageOf returns, for a job that has timed out, the first outage of the cluster that may have caused the timeout.
 func outageOf(r *protocol.JobResult) incident.Kind {
 	if r.Incident == nil || r.State != protocol.JobTimeout {
 		return ""

@@ -27,7 +27,7 @@ func failuresOf(workflow string, failures stats.Failures) (out []results.Failure
 	return out
 }
 
-// Exchange returns a request and its answer as results have them.
+// Exchange converts a request and its response to the format of results.
 func Exchange(e *stats.Exchange) results.Exchange {
 	out := results.Exchange{Request: results.Request{Method: e.Method, URL: e.URL, Content: results.Content(e.Request)}}
 	if e.Status != 0 {
@@ -36,7 +36,7 @@ func Exchange(e *stats.Exchange) results.Exchange {
 	return out
 }
 
-// Failures returns failed requests with their answers as text, or that there are none.
+// Failures formats failed requests with their responses as text. If there are no failures, the text says so.
 func Failures(d *results.Document, failures []results.Failure) string {
 	var b strings.Builder
 	for i := range failures {

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 )
 
-func TestFailedRequestsAreShownAsOneReadsHTTP(t *testing.T) {
+func TestFailedRequestsAreShownAsHTTPMessages(t *testing.T) {
 	at := time.Date(2026, 5, 4, 9, 30, 1, 5e6, time.UTC)
 	failures := stats.Failures{
 		{

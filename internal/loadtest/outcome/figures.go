@@ -15,7 +15,7 @@ type figures struct {
 	threshold.Known
 	generator stats.Measures // the generator's delays and stalls in the workflows that have these requests
 	waiting   stats.Sketch   // how long requests in flight have waited so far
-	span      series.Span    // from which Known.Span is
+	span      series.Span    // the time span from which Known.Span is computed
 	pooled    bool           // There are no figures, because a step is not counted separately.
 
 	unplaced stats.Counts // requests that are not in Counts, but may belong there
@@ -107,7 +107,7 @@ func ofTagged(
 	return sum
 }
 
-// recent returns the figures of a part of a job so far, without the warm-up.
+// recent returns the figures of a part of a running job, without the warm-up.
 func recent(of threshold.Part, measured *series.Measured) figures {
 	sum := measured.Of(of.Datacenter, of.Workflow)
 	if of.Step != "" {
@@ -135,11 +135,11 @@ type evidence struct {
 	exact    bool             // measured lacks no request that the result has
 	hasHoles bool             // the time series lacks some requests
 	ofGate   bool             // measured are the gate's totals, and not the sum of the windows
-	byPlan   bool             // the workers have left out the warm-up, by the planned starts
+	byPlan   bool             // the workers have excluded the warm-up, by each request's planned start
 }
 
-// evidenceOf takes the gate's totals after the warm-up, or else the sum of the windows: a stored job may have
-// none, and a follower may have chosen another warm-up.
+// evidenceOf uses the gate's totals after the warm-up, or else the sum of the windows. A stored job may have no totals,
+// and a follower may have chosen a different warm-up.
 func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Recorder) *evidence {
 	all, windowed := r.InRequests(), course.Windowed()
 	e := &evidence{result: r, course: course, warmUp: warmUp}
@@ -221,11 +221,12 @@ func repeated(d time.Duration, n uint64) *stats.Sketch {
 	return sum
 }
 
-// hasShards reports whether a result has the gate's accounting by shard. A result that a client has made of the pushes
-// so far has none. Its sum is from the last status, and its running workflows are from the windows.
+// hasShards reports whether a result has the gate's accounting by shard. A provisional result, which a client assembles
+// from the gate's pushes, lacks that accounting: its sum is from the last status, and its running workflows are from
+// the windows.
 func hasShards(r *protocol.JobResult) bool { return len(r.Books.Lines) > 0 }
 
-// unassigned returns the requests that the sum of a result has, but none of its workflows.
+// unassigned returns the requests that are in the sum of a result, but in none of its workflows.
 func unassigned(r *protocol.JobResult) stats.Counts {
 	if hasShards(r) {
 		return stats.Counts{}
@@ -260,7 +261,7 @@ func accounted(of threshold.Part, r *protocol.JobResult) (counts stats.Counts, p
 		l := &r.Books.Lines[i]
 		switch {
 		case !of.Includes(l.Datacenter, l.Workflow):
-		case iterate[l.Workflow]: // Their plan is in iterations: see countInArrivals.
+		case iterate[l.Workflow]: // The plan of these workflows is in iterations: see countInArrivals.
 		default:
 			counts, _ = counts.Add(l.Applied)
 			planned += l.Planned
@@ -283,7 +284,7 @@ func ofIterations(of threshold.Part, measured *series.Measured) figures {
 	return f
 }
 
-// ofStep returns the figures of the steps that have a name.
+// ofStep returns the figures of the steps with the given name.
 func ofStep(name string, steps stats.Steps) figures {
 	f := noFigures()
 	for i := range steps {

@@ -19,8 +19,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// withHole returns a completed job of ten seconds, with ten requests in each and a warm-up of two. They take 10 ms. But
-// those of the sixth second fail after 900 ms, and are in no window. The gate has kept its totals if exact is set.
+// withHole returns a completed job of ten seconds, with ten requests a second and a warm-up of two seconds. Requests
+// take 10 ms, except that the requests of the sixth second fail after 900 ms, and are in no window. The gate has kept
+// its totals if exact is set.
 func withHole(exact bool) *Ending {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
 	course := series.New(series.Config{
@@ -59,7 +60,7 @@ func withHole(exact bool) *Ending {
 	return &Ending{Result: r, Course: course, WarmUp: 2 * time.Second}
 }
 
-func TestARequestInNoWindowNeverHelpsAPass(t *testing.T) {
+func TestUnwindowedRequestsNeverCauseAPass(t *testing.T) {
 	for _, c := range []struct {
 		text           string
 		exact, bounded int // exit codes with the gate's totals, and without
@@ -94,8 +95,8 @@ func TestAnUndecidedThresholdShowsItsRangeAndCause(t *testing.T) {
 	require.InDelta(t, 10, e.Document().Throughput, 0.01, "with the responses in no window")
 }
 
-// unfinished is like withHole, for a result that a client has made of the pushes: the sum is from the last status, the
-// workflow is from the windows, and there is no accounting by shard.
+// unfinished is like withHole, for a provisional result that a client has assembled from the gate's pushes: the sum is
+// from the last status, the workflow is from the windows, and there is no accounting by shard.
 func unfinished() *Ending {
 	e := withHole(false)
 	r := e.Result

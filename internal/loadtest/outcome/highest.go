@@ -55,7 +55,7 @@ func HighestAnswer(h *results.HighestRate) string {
 	return rate + " holds"
 }
 
-// highest shows the answer first, then the response times by rate.
+// highest writes the result of a search for the highest rate first, and then the response times by rate.
 func highest(b *strings.Builder, d *results.Document) {
 	h := d.HighestRate
 	fmt.Fprintf(b, "%s: %s\n\n  %-11s %s\n", results.OneLine(d.Name), HighestAnswer(h), "criteria",

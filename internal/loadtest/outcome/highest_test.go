@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-func TestASearchStatesItsAnswerFirst(t *testing.T) {
+func TestASearchStatesItsResultFirst(t *testing.T) {
 	high, ms := 207.0, 21.5
 	steps := []results.RateStep{
 		{Rate: 320, Answered: 200, P99: &high, Result: results.StepExceeds},

@@ -17,8 +17,8 @@ import (
 
 // sequence is a job whose workflows wf and next each plan 10/s for 10 s.
 type sequence struct {
-	// Each character is a second. w and n: that workflow sends 10 requests. W and N: they are in no window.
-	// p: next is paused. A dot: nothing is reported.
+	// Each character of seconds describes one second. With w or n, the workflow wf or next sends 10 requests. With W or
+	// N, these requests are in no window. With p, next is paused. With a dot, nothing is reported.
 	seconds string
 
 	independent bool // next does not wait for wf
@@ -127,7 +127,7 @@ func TestARateOfUsersHasTheTimeOfAFirstEntryThatSpansSeveralWindows(t *testing.T
 	require.Equal(t, "8/s to 10/s", e.Thresholds[len(e.Thresholds)-1].Seen)
 }
 
-func TestOnlyAWholeRunHasANarrowRate(t *testing.T) {
+func TestOnlyACompleteRunHasANarrowRangeForItsRate(t *testing.T) {
 	for name, c := range map[string]struct {
 		state protocol.JobState
 		lost  uint64
@@ -146,7 +146,7 @@ func TestOnlyAWholeRunHasANarrowRate(t *testing.T) {
 	}
 }
 
-func TestLostLoadHelpsNoUpperLimitOnLoad(t *testing.T) {
+func TestLostLoadDoesNotHelpToMeetAnUpperLimitOnLoad(t *testing.T) {
 	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
 	e.Result.Books.Lines[0].WorkerLost = 1
 	e.Judge(conditions(t, 0, "requests <= 200"))
@@ -200,8 +200,8 @@ func TestARateThatALateStartHasLoweredHasNoVerdict(t *testing.T) {
 	}
 }
 
-// The series begins with the first report, which is later than the warm-up if the first worker has stood still.
-func TestARateIsOfTheTimeThatTheWorkersHaveMeasured(t *testing.T) {
+// The series begins with the first report, which comes after the end of the warm-up if the first worker has stalled.
+func TestARateCoversTheTimeThatTheWorkersHaveMeasured(t *testing.T) {
 	e := sequence{seconds: "wnnnnnnnnnn", untilDone: true}.run()
 	m := e.Result.Measured
 	e.WarmUp, m.WarmUp, m.Divided, m.Parts = 4*time.Second, 4*time.Second, m.Entries, m.Parts[1:]

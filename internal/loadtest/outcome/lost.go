@@ -25,7 +25,8 @@ func (e *Ending) linesOf(c *threshold.Condition) []stats.Line {
 	})
 }
 
-// mayHaveStep reports whether a workflow has a step. A function may have it if no iteration has run to its end.
+// mayHaveStep reports whether a workflow may have a step. A Go function may have any step if none of its iterations has
+// run to its end.
 func (e *Ending) mayHaveStep(workflow, step string) bool {
 	if planned := e.Course.Steps(workflow); planned != nil {
 		return slices.ContainsFunc(planned, func(s series.Step) bool { return s.Name == step })
@@ -37,7 +38,7 @@ func (e *Ending) mayHaveStep(workflow, step string) bool {
 }
 
 // arrivals returns how many arrivals of a part are known to be lost, how many were sent, and how many were planned.
-// Lost load has no time, so all of it counts as planned after the warm-up.
+// Lost load has no timestamps, so all of it counts as planned after the warm-up.
 func (p *part) arrivals() (lost, sent, planned uint64) {
 	var counted uint64
 	for i := range p.lines {
@@ -58,8 +59,8 @@ func (p *part) arrivals() (lost, sent, planned uint64) {
 	return lost, sent, max(planned, lost)
 }
 
-// countInArrivals replaces the sent and the planned requests of a part by those that its arrivals stand for. So an
-// iteration that was not sent counts with all of its steps.
+// countInArrivals recomputes the sent and the planned requests of a part from its arrivals, so that an iteration that
+// was not sent counts with all of its steps.
 func (p *part) countInArrivals() {
 	var sent, planned float64
 	for i := range p.result.Workflows {
@@ -77,8 +78,8 @@ func (p *part) countInArrivals() {
 	}
 }
 
-// weighLoss applies the threshold worker_lost to a part, since half of a small workflow disappears in the load of the
-// whole job. It replaces ofJob if only the part has crossed the limit.
+// weighLoss applies the threshold worker_lost to a part, because losing half of a small workflow may be a negligible
+// share of the whole job's load. It replaces ofJob if only the part has crossed the limit.
 func (p *part) weighLoss(ofJob *results.Threshold) {
 	lost, _, planned := p.arrivals()
 	ofPart := lostShare(p.limits.WorkerLost, lost, planned, p.absence(),
@@ -90,8 +91,8 @@ func (p *part) weighLoss(ofJob *results.Threshold) {
 	}
 }
 
-// requestsPerArrival returns how many requests of the part one arrival of a workflow stands for: one for each planned
-// step, or as many as the measured iterations had if that is more, as for a function.
+// requestsPerArrival returns how many requests of the part one arrival of a workflow stands for. That is the number of
+// planned steps, or the number of requests per measured iteration if that is greater, as it is for a Go function.
 func (p *part) requestsPerArrival(workflow string) float64 {
 	if p.condition.Iteration {
 		return 1
@@ -162,8 +163,9 @@ func hasStarted(r *protocol.JobResult, w *protocol.WorkflowResult) bool {
 		slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool { return dc.Whole })
 }
 
-// starvedWorkflows returns the workflows that did not start because the target gave an earlier one no value for them.
-// Only such a workflow fails without having started. The workflows that wait for it are skipped, and follow it.
+// starvedWorkflows returns the workflows that did not start because the target's responses to an earlier workflow
+// lacked a value that they need. This is the only way in which a workflow fails without having started. The workflows
+// that wait for such a workflow are skipped, and follow it in the list.
 func starvedWorkflows(r *protocol.JobResult) []string {
 	var starved, skipped []string
 	othersCompleted := true

@@ -14,8 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// withLoss returns a completed job in which all counted requests have succeeded: 2000 of wf in dc-a, and 10 of pay in
-// dc-b. loss is the rest of pay. With steps, each workflow has one step of its own name.
+// withLoss returns a completed job in which all counted requests have succeeded: 2000 of the workflow wf in dc-a, and
+// 10 of the workflow pay in dc-b. loss accounts for the remaining requests of pay. With steps, each workflow has one
+// step, named like the workflow.
 func withLoss(loss stats.Line, steps bool) *Ending {
 	r := &protocol.JobResult{State: protocol.JobCompleted, Measured: &measured.Totals{Window: time.Second}}
 	loss.Datacenter, loss.Workflow = "dc-b", "pay"
@@ -44,7 +45,8 @@ func withLoss(loss stats.Line, steps bool) *Ending {
 	return &Ending{Result: r, Course: series.New(series.Config{})}
 }
 
-// judgeLoss judges a job of withLoss by one condition, and returns its exit code. A limit of 1 % is not stated.
+// judgeLoss judges a job from withLoss by one condition, and returns its exit code. A limit of 1 % counts as the
+// default, not as a limit that the job file states.
 func judgeLoss(t *testing.T, e *Ending, c threshold.Condition, limit float64) int {
 	set := conditions(t, e.WarmUp)
 	set.Conditions, set.WorkerLost = []threshold.Condition{c}, limit
@@ -117,14 +119,14 @@ func TestTheOutcomesOfRefusedRequestsCount(t *testing.T) {
 		want           int
 	}{
 		{"errors < 1", "", 0, exitcode.Failed},
-		{"errors < 1", "", time.Second, exitcode.Incomplete}, // the failures may be of the warm-up
+		{"errors < 1", "", time.Second, exitcode.Incomplete}, // the failures may belong to the warm-up
 		{"errors < 3", "", 0, exitcode.OK},
 		{"errors < 1", "wf", 0, exitcode.OK},
 		{"error_rate < 1%", "", 0, exitcode.OK},
 		{"error_rate < 1%", "pay", 0, exitcode.Failed},
 		{"success_rate > 95%", "pay", 0, exitcode.Failed},
 		{"error_rate < 15%", "pay", 0, exitcode.OK},
-		{"error_rate < 15%", "pay", time.Second, exitcode.Incomplete}, // the successes may be of the warm-up
+		{"error_rate < 15%", "pay", time.Second, exitcode.Incomplete}, // the successes may belong to the warm-up
 		{"requests <= 10", "pay", 0, exitcode.Failed},
 		{"requests >= 20", "pay", 0, exitcode.Incomplete},
 		{"requests > 20", "pay", 0, exitcode.Failed},
@@ -136,7 +138,7 @@ func TestTheOutcomesOfRefusedRequestsCount(t *testing.T) {
 		require.Equal(t, c.want, got, "%+v\n%s", c, e.printed(false))
 	}
 	e := withLoss(stats.Line{Refused: stats.Counts{Failed: 7}}, false)
-	e.Result.AcceptLost = true // It accepts unknown outcomes, and these are known.
+	e.Result.AcceptLost = true // This accepts only unknown outcomes, and these outcomes are known.
 	require.Equal(t, exitcode.Failed, judgeLoss(t, e, conditions(t, 0, "errors < 1").Conditions[0], 0.01))
 	require.Contains(t, VerdictLine(e.Document()), "reported too late count, too (errors is 7,")
 }
@@ -146,7 +148,7 @@ func TestRefusedRequestsAreLostLoad(t *testing.T) {
 	require.Equal(t, exitcode.Incomplete, judgedBy(t, e).ExitCode())
 }
 
-func TestTimeoutsOfALostWorkerFailNoTarget(t *testing.T) {
+func TestTimeoutsOfALostWorkerDoNotFailTheTarget(t *testing.T) {
 	e := withLoss(stats.Line{Refused: stats.Counts{Unknown: 7}}, false)
 	require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, conditions(t, 0, "errors < 1").Conditions[0], 0.01))
 }

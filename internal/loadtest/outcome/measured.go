@@ -95,7 +95,7 @@ func (e *Ending) span() time.Duration {
 	return duration
 }
 
-// settled returns from when on the series has no response to a request of the warm-up.
+// settled returns the time after which the series has no more responses to requests of the warm-up.
 func (c *cut) settled() time.Duration {
 	from := c.warmUp
 	if c.byPlan && c.warmUp > 0 {

@@ -17,8 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// divided returns a job of ten seconds with a warm-up of two, as a worker divides it. Workflow "wf" has 100 requests a
-// second, and "pay" one. change is given each of them, which takes 10 ms.
+// divided returns a job of ten seconds whose requests are divided into a warm-up of two seconds and the measured rest,
+// as a worker does it. Workflow "wf" has 100 requests a second, and "pay" has one. Each request takes 10 ms, and is
+// passed to change, which may modify it.
 func divided(change func(workflow string, s *load.Sample)) *Ending {
 	const warmUp, second = 2 * time.Second, core.Instant(time.Second)
 	plans := map[string]load.Plan{
@@ -88,7 +89,7 @@ func TestReportsShowTheFiguresOfTheThresholds(t *testing.T) {
 	require.Less(t, d.Measured.Latency.Intervals["p95"][1], 11.0)
 }
 
-func TestRefusedConnectionsKeepNoLimitForResponseTimes(t *testing.T) {
+func TestRefusedConnectionsDoNotMeetAResponseTimeLimit(t *testing.T) {
 	e := judgedBy(t, divided(func(workflow string, s *load.Sample) {
 		if workflow == "wf" {
 			s.End, s.Outcome, s.Status = s.Sent, stats.Failed, 0
@@ -98,7 +99,7 @@ func TestRefusedConnectionsKeepNoLimitForResponseTimes(t *testing.T) {
 	require.Contains(t, e.printed(false), "Response times leave out 800 requests")
 }
 
-func TestAStalledWorkerFailsNoTarget(t *testing.T) {
+func TestAStalledWorkerDoesNotFailTheTarget(t *testing.T) {
 	e := divided(func(workflow string, s *load.Sample) {
 		if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {
 			s.Sent, s.End = s.Sent.Add(4*time.Second), s.End.Add(4*time.Second)

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// result returns a job's end whose accounting balances: 100 planned, 90 ok, 6 failed, 4 not started.
+// result returns a job result whose accounting balances: 100 planned, 90 ok, 6 failed, 4 not started.
 func result(state protocol.JobState) *protocol.JobResult {
 	r := &protocol.JobResult{
 		Job: "j1", Name: "quickstart", State: state, Revision: 1, Planned: 100, Elapsed: 10 * time.Second,
@@ -57,7 +57,7 @@ func documentOf(s protocol.JobStatus) *results.Document {
 
 func statusJSON(s protocol.JobStatus) ([]byte, error) { return StatusJSON(s, documentOf(s)) }
 
-// unbalanced returns a result whose worker was lost and has not answered.
+// unbalanced returns a result whose worker was lost and has not reported back.
 func unbalanced(state protocol.JobState) *protocol.JobResult {
 	r := result(state)
 	r.Planned, r.Books.Sum.Planned, r.Books.Sum.Unknown = 110, 110, 10

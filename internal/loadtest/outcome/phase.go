@@ -22,8 +22,8 @@ func phasesOf(times *stats.PhaseTimes) map[string]results.Quantiles {
 	return out
 }
 
-// phaseLines shows the phases of connecting if one of twenty requests has waited for that, since this is often a
-// mistake in the job or the target. verbose shows all phases.
+// phaseLines shows the phases of connecting if at least one in twenty requests has waited for a new connection, since
+// this is often a mistake in the job or the target. verbose shows all phases.
 func phaseLines(b *strings.Builder, d *results.Document, verbose bool) {
 	connecting := d.Phases["connect"].Count*20 >= d.Ended()
 	for _, p := range d.PhasesInOrder() {

@@ -50,7 +50,8 @@ func Problems(d *results.Document) (lines []string) {
 
 func isNoRedirect(c results.Cause) bool { return c.Status/100 != 3 || c.Status == 304 }
 
-// lossText describes a lost worker, and what it has sent without being counted. The gate knows that in arrivals.
+// lossText describes a lost worker, and the load that it has sent but that was not counted. The gate knows that load
+// only as a number of arrivals.
 func lossText(d *results.Document, l *results.Lost) string {
 	worker, next, unit := l.Worker, l.Next+" took over", "requests"
 	if l.Next == "" {

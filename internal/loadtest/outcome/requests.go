@@ -36,7 +36,8 @@ func (e *Ending) laterSteps(w *protocol.WorkflowResult, arrivals stats.Counts, c
 	return more
 }
 
-// stepsOf returns for how many requests an arrival of a workflow stands. A function has the steps that it has shown.
+// stepsOf returns how many requests one arrival of a workflow stands for. For a Go function, it counts the steps that
+// were observed.
 func (e *Ending) stepsOf(w *protocol.WorkflowResult) uint64 {
 	if e.Course != nil && len(e.Course.Steps(w.Workflow)) > 0 {
 		return uint64(len(e.Course.Steps(w.Workflow)))
@@ -77,7 +78,7 @@ func (e *Ending) sumWithAllSteps() (sum stats.Line, causes stats.Causes) {
 	return sum, causes
 }
 
-// workflowsOf returns the result of a workflow, if it has one; "" stands for all workflows.
+// workflowsOf returns the result of the named workflow, if there is a result, or the results of all workflows for "".
 func workflowsOf(r *protocol.JobResult, workflow string) (all []*protocol.WorkflowResult) {
 	for i := range r.Workflows {
 		if workflow == "" || r.Workflows[i].Workflow == workflow {

@@ -120,7 +120,7 @@ func (e *Ending) throughput() float64 {
 	}
 	if whole := e.cut.whole; whole != nil {
 		inTime := uint64(math.Round(whole.throughput() * e.Course.SendingSpan(0).Seconds()))
-		measured := e.Result.InRequests() // It has no phases if all connections were refused, but also no times.
+		measured := e.Result.InRequests() // If all connections were refused, there are no phases, but no times either.
 		responses := min(series.Responses(&measured), measured.Measures.Latency.Count())
 		inWarmUp := less(series.Responses(new(whole.Result.InRequests())), responses)
 		return perSecond(less(inTime, inWarmUp), e.Course.SendingSpan(e.cut.warmUp))
@@ -271,7 +271,7 @@ func stepsOf(steps stats.Steps) (out []results.Step) {
 	return out
 }
 
-// stepsSoFar returns the steps of a workflow that runs: its result does not have them before its end.
+// stepsSoFar returns the steps of a running workflow, whose result includes them only once it has ended.
 func stepsSoFar(workflow string, totals []series.Total) []results.Step {
 	var all stats.Steps
 	for _, t := range totals {

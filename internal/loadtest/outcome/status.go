@@ -101,7 +101,8 @@ func Sent(s protocol.JobStatus) string {
 	return sentText(max(counts.Started, counts.Sent()), planned, s.Requests != nil)
 }
 
-// sentText returns "20 of 100". The plan of iterations is only an upper bound, because a failing step ends them.
+// sentText returns "20 of 100". For iterations, the planned number of requests is only an upper bound, because a
+// failing step ends its iteration.
 func sentText(sent, planned uint64, isUpperBound bool) string {
 	switch {
 	case planned == 0: // as in a closed model
@@ -201,7 +202,8 @@ func statesOf(s protocol.JobStatus) []workflowState {
 	return all
 }
 
-// ends returns the ends of all workflows: from the status or, for those that it lacks, from the result.
+// ends returns the final states of all workflows: from the status, or from the result for workflows that the status
+// lacks.
 func (e *Ending) ends() []workflowState {
 	out := statesOf(e.Status)
 	for _, w := range workflowsOf(e.Result, "") {

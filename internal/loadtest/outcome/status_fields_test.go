@@ -40,7 +40,7 @@ func TestStatusJSONHasEveryFieldOfAStatus(t *testing.T) {
 		default:
 			field.Set(reflect.ValueOf(1).Convert(field.Type()))
 		}
-		if changed.PlannedRequests > 0 { // only iterations have it
+		if changed.PlannedRequests > 0 { // only workflows with iterations set this field
 			changed.Requests = &stats.Requests{}
 		}
 		if changed.Causes != nil {

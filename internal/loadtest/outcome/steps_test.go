@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// play returns the end of a workflow "buy" with 10 iterations a second for 5 s. Each of its seconds has 10 requests of
-// the steps that it names.
+// play returns the Ending of a workflow "buy" with 10 iterations a second for 5 s. Each argument describes one second,
+// and names the steps that have 10 requests in that second.
 func play(seconds ...string) *Ending {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 5 * time.Second}
 	course := series.New(series.Config{
@@ -73,7 +73,7 @@ func TestATagOfAPooledStepGivesNoPass(t *testing.T) {
 	_, err := jobfile.Parse("job", []byte(file+`thresholds: ['errors{buy, page: "a,b"} < 1']`))
 	require.NoError(t, err)
 
-	// Who follows a job knows the tags of its steps, but not their order.
+	// A client that follows a job knows the tags of its steps, but not their order.
 	pay := map[string]string{"page": "pay"}
 	tags := []threshold.WorkflowTags{{Workflow: "buy", Steps: map[string]map[string]string{"first": pay, "late": pay}}}
 	seen, crossed := judged(t, play("first,"+stats.OtherSteps), tags, "errors{page:pay} < 1")
@@ -91,7 +91,7 @@ func TestInterruptedIterationsAreNotUnwindowedRequests(t *testing.T) {
 	require.EqualValues(t, 1, e.Document().Unwindowed)
 }
 
-func TestNamesMakeNoLinesOfTheirOwn(t *testing.T) {
+func TestNamesCannotInjectLines(t *testing.T) {
 	for _, name := range []string{"a\n::error::b", "a\r::error::b", "::error::b"} {
 		e := play(name)
 		r := e.Result

@@ -58,7 +58,7 @@ func Summary(whole *results.Document, verbose bool) string {
 	return b.String()
 }
 
-// VerdictLine returns the last line of the summary, after an empty one: passed, failed or no verdict, and why.
+// VerdictLine returns an empty line and the last line of the summary: passed, failed or no verdict, and why.
 func VerdictLine(d *results.Document) string {
 	return "\n" + d.Verdict() + ": " + results.OneLine(strings.TrimPrefix(d.Reason, d.Verdict()+": ")) + "\n"
 }
@@ -111,7 +111,7 @@ func outcomeLines(b *strings.Builder, d *results.Document) {
 	}
 }
 
-// discrepancies shows what else a target received, or may have.
+// discrepancies shows requests that the target has received, or may have received, beyond the counted requests.
 func discrepancies(b *strings.Builder, d *results.Document) {
 	sum, more := d.Accounting(), "more"
 	if d.Iterations != nil {
@@ -312,7 +312,7 @@ func rateOf(perSecond float64) string {
 	return ", " + results.RateText(perSecond)
 }
 
-// shareOf returns n as a percentage of all, in parentheses. of names all.
+// shareOf returns n as a percentage of all, in parentheses. The parameter of describes what all counts.
 func shareOf(n, all uint64, of string) string {
 	if all == 0 {
 		return ""

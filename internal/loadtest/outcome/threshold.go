@@ -29,7 +29,8 @@ func (e *Ending) Judge(t threshold.Set) {
 	_, delay := e.judged(t.WarmUp)
 	e.Thresholds, e.limitsErrors = shares(r, t, max(delay.Quantile(0.99), userDelay(&r.Books.Sum))), t.Stated[failed]
 	for i := range e.Thresholds {
-		switch l := &e.Thresholds[i]; { // Only their reports tell how many requests users have planned.
+		// In a closed model, only the workers' reports tell how many requests were planned.
+		switch l := &e.Thresholds[i]; {
 		case l.Name != failed || !l.Crossed:
 		case e.lacksUsers():
 			l.Undecided, l.Cause = true, causeEnded
@@ -46,13 +47,13 @@ func (e *Ending) Judge(t threshold.Set) {
 		p := e.partOf(c, &t, known)
 		judged := p.judge()
 		if c.Default && judged.Unmeasured {
-			continue // Unlike a stated threshold, the default does not ask for requests.
+			continue // Unlike a stated threshold, the default also holds if there are no requests.
 		}
 		if t.WarmUp > 0 && judged.Unmeasured && !p.pooled {
 			judged.Seen += " after the warm-up"
 		}
 		if judged.Unmeasured && !judged.Undecided && !p.pooled && r.State == protocol.JobCancelled {
-			judged.Undecided, judged.Cause = true, causeEnded // Its requests may have been due later.
+			judged.Undecided, judged.Cause = true, causeEnded // The condition's requests may have been due later.
 		}
 		if t.WarmUp > 0 && !r.State.Terminal() {
 			judged = results.Threshold{
@@ -62,7 +63,7 @@ func (e *Ending) Judge(t threshold.Set) {
 		}
 		if whole := judged.Range; e.Aborted != nil && judged.Condition() == e.Aborted.Condition() {
 			judged = e.abortOf(p)
-			judged.Range = judged.Range.With(whole) // The load has continued for a moment.
+			judged.Range = judged.Range.With(whole) // The load has continued for a moment after the abort.
 		} else {
 			p.weighLoss(&e.Thresholds[slices.IndexFunc(e.Thresholds, isWorkerLost)])
 		}
@@ -118,7 +119,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 	sum, requests := &r.Books.Sum, sumOf(r)
 	lost := less(unsent(sum), neverDue(r, r.Books.Lines)) + sum.Refused.Sent()
 	whyLost := "too many requests were not sent: workers were lost, or never started them"
-	if sum.Refused.Sent() > 0 { // Their responses are in no figure, and may hide any failure.
+	if sum.Refused.Sent() > 0 { // The responses to refused results are in no figure, and may hide any failure.
 		whyLost = "too many requests were not sent or not measured: workers were lost"
 	}
 	late := "too many results came too late for the live view"
@@ -166,7 +167,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 	return all
 }
 
-// share compares n arrivals, as a share of the planned ones, with a limit.
+// share compares n arrivals, as a share of the planned arrivals, with a limit.
 func share(name string, limit float64, n, planned uint64, meaning string) results.Threshold {
 	seen := float64(n) / float64(max(planned, 1))
 	return results.Threshold{

@@ -19,7 +19,7 @@ func TestOnlyLoadThatACancellationKeptFromStartingIsNotLost(t *testing.T) {
 		job    protocol.JobState
 		end    protocol.EndState // of the workflow wf, which has a shard that was not run
 		other  stats.Line        // a second shard
-		of     string            // its workflow
+		of     string            // the workflow of the second shard
 		opened bool              // a datacenter has reported the end of wf
 		want   string
 	}{

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// An uncertainty is one reason why the true value of a figure may differ from the measured one.
+// An uncertainty is one reason why the true value of a figure may differ from the measured value.
 type uncertainty struct {
 	cause string // its name in results
 	code  int    // the exit code of a run in which it leaves a threshold undecided
@@ -21,7 +21,7 @@ type uncertainty struct {
 	find func(*part) (gap threshold.Gap, isTolerated bool)
 }
 
-// The causes that code outside the table names.
+// The causes that are also used outside the table in uncertainties.
 const (
 	causeLost  = "lost_load"
 	causeEnded = "ended_early"
@@ -29,7 +29,8 @@ const (
 	causeStall = "stall"
 )
 
-// uncertainties returns the table. The first row that puts a verdict in doubt is its cause.
+// uncertainties returns the table of all uncertainties. The first row that puts a verdict in doubt is reported as the
+// cause.
 func uncertainties() []uncertainty {
 	const lacks, unreliable = exitcode.Incomplete, exitcode.Unreliable
 	return []uncertainty{
@@ -94,17 +95,18 @@ func (p *part) sum(of func(*stats.Line) uint64) (arrivals, requests float64) {
 	return arrivals, requests
 }
 
-// refusedOutcomes is never tolerated, because these outcomes are known.
+// refusedOutcomes returns the gap of the results that the gate has refused, because a lost worker has reported them too
+// late. The gap is never tolerated, because the outcomes of these requests are known.
 func refusedOutcomes(p *part) (g threshold.Gap, isTolerated bool) {
 	for i := range p.lines {
 		g.Ended, _ = g.Ended.Add(p.lines[i].Refused) // cannot overflow: the gate has made the same sum
 	}
 	if n := &g.Ended; p.warmUp == 0 && !p.result.HasIterations() {
-		// A request without a response may have failed for the reason for which its worker was lost.
+		// A request without a response may have failed for the same reason for which its worker was lost.
 		g.Outcomes, n.Interrupted, n.Unknown = float64(n.Unknown), n.Unknown+n.Interrupted, 0
 		return g, false
 	}
-	// Any of them may belong to the warm-up, or to another step. A failed iteration has one failed request.
+	// Any of these requests may belong to the warm-up, or to another step. A failed iteration has one failed request.
 	_, sent := p.sum(func(l *stats.Line) uint64 { return l.Refused.Sent() })
 	return threshold.Gap{Sent: sent, OK: sent, Failed: float64(g.Ended.Errors())}, false
 }
@@ -114,7 +116,7 @@ func refusedTimes(p *part) (g threshold.Gap, isTolerated bool) {
 	return g.WithTimes(n), p.result.AcceptLost || p.limits.Stated[workerLost]
 }
 
-// lostLoad has the requests that no worker has sent or reported.
+// lostLoad returns the gap of the requests that no worker has sent or reported.
 func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	unreported, _ := p.sum(func(l *stats.Line) uint64 { return l.Unknown + l.Missing })
 	_, n := p.sum(func(l *stats.Line) uint64 {
@@ -136,28 +138,29 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 		g.Planned = math.Inf(1)
 	}
 	if p.condition.Figure == threshold.SentRate && slices.ContainsFunc(p.result.Lost, p.mayLackOnlyWarmUp) {
-		return g, false // The measured share takes all lost load from the time after the warm-up.
+		return g, false // The measured share attributes all lost load to the time after the warm-up.
 	}
 	return g, isWithin || p.result.AcceptLost
 }
 
-// has reports whether a lost attempt is of a workflow of the part.
+// has reports whether a lost attempt belongs to a workflow of the part.
 func (p *part) has(l protocol.LostStream) bool {
 	return slices.ContainsFunc(p.lines, func(own stats.Line) bool { return own.Workflow == l.Stream.Workflow })
 }
 
-// mayLackOnlyWarmUp reports whether an attempt was lost in the warm-up, and another one has continued its load.
+// mayLackOnlyWarmUp reports whether an attempt was lost in the warm-up, and another attempt has continued its load.
 func (p *part) mayLackOnlyWarmUp(l protocol.LostStream) bool {
 	m := p.result.Measured
 	return p.warmUp > 0 && l.Next != "" && (m == nil || time.Duration(l.Last)*m.Window <= p.warmUp+m.Window)
 }
 
-// interrupted has the requests that a handover or the end of the job has given up. They are lost measurements,
-// but would have taken at least as long as they had waited. That time is not known for single steps.
+// interrupted returns the gap of the requests that were abandoned at a handover or at the end of the job. Their
+// response times are unknown, but at least as long as they had waited. That time is not known for single steps.
 func interrupted(p *part) (g threshold.Gap, isTolerated bool) {
 	n := float64(p.Counts.Interrupted)
 	g, waited := threshold.Gap{Outcomes: n}, &p.generator.Interrupted
-	// A request that had waited longer than any response took is no random loss: it hung, and might have timed out.
+	// A request that had waited longer than any response took was not lost at random: it hung, and might have timed
+	// out.
 	hasHung := n > 0 && waited.Max() > p.generator.Latency.Max()
 	isWithin := !hasHung && n <= p.limits.WorkerLost*float64(p.Counts.Sent())
 	if c := p.condition; c.Of.Step == "" && len(c.Tagged) == 0 && waited.Count() <= p.Counts.Interrupted {
@@ -166,7 +169,8 @@ func interrupted(p *part) (g threshold.Gap, isTolerated bool) {
 	return g.WithTimes(n), isWithin || p.result.AcceptLost
 }
 
-// endedEarly has the rest of the plan of a job that was stopped. The responses until then are judged as they are.
+// endedEarly returns the gap of the remaining plan of a job that was stopped. The responses until the stop are judged
+// as they are.
 func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 	r := p.result
 	g.Untimed = r.State != protocol.JobCompleted
@@ -184,7 +188,8 @@ func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 	return g, false
 }
 
-// quickFailures has the errors whose times may not count. Only the totals of a result leave those times out.
+// quickFailures returns the gap of the errors that occurred so quickly that their times should not count as response
+// times. Only the totals of a final result exclude those times.
 func quickFailures(p *part) (g threshold.Gap, isTolerated bool) {
 	if !p.result.State.Terminal() {
 		g.Quick = float64(min(p.Counts.Errors(), p.Times.AtMost(threshold.MinTimedFailure)))
@@ -192,7 +197,8 @@ func quickFailures(p *part) (g threshold.Gap, isTolerated bool) {
 	return g, false
 }
 
-// lateResults has the requests that are in the totals but in no window, where only the windows can tell their part.
+// lateResults returns the gap of the requests that are in the totals but in no window, where only the windows could
+// tell whether they belong to the part.
 func lateResults(p *part) (g threshold.Gap, isTolerated bool) {
 	u := &p.unplaced
 	g = threshold.Gap{
@@ -214,31 +220,34 @@ func lateStart(p *part) (g threshold.Gap, isTolerated bool) {
 	return threshold.Gap{Shorter: time.Duration(float64(p.Span) * p.lateShare()), Punctual: true}, true
 }
 
-// lackedResources takes no pass away, since the threshold no_resources does that.
+// lackedResources returns the gap of the requests that were not sent for lack of files, ports or memory. It is always
+// tolerated here, because the threshold no_resources limits it.
 func lackedResources(p *part) (g threshold.Gap, isTolerated bool) {
 	_, n := p.sum(func(l *stats.Line) uint64 { return l.Applied.NoResources })
 	return threshold.Unknown(max(n, float64(p.Counts.NoResources))), true
 }
 
-// stalled takes no pass away, since the threshold send_lag_p99 does that. It looks only at the part: a stall of one
-// small workflow disappears in the delay of the whole job.
+// stalled returns the gap that stalls of the load generator leave. It is always tolerated here, because the threshold
+// send_lag_p99 limits it. It looks only at the part: a stall of one small workflow would be invisible in the delay of
+// the whole job.
 func stalled(p *part) (g threshold.Gap, isTolerated bool) {
 	arrivals := float64(max(p.generator.SendLag.Count(), 1))
 	interval := time.Duration(float64(p.Span) / arrivals * float64(max(len(p.lines), 1)))
 	perArrival := max(float64(p.Counts.Measured())/arrivals, 1)
 	g = stallOf(&p.generator, p.Counts.Unknown, p.limits.SendLagP99, interval, perArrival)
 	if slices.ContainsFunc(p.lines, func(l stats.Line) bool { return l.UserTimeStalled > 0 }) {
-		g.Sent = math.Inf(1) // users do not make up for the requests of that time
+		g.Sent = math.Inf(1) // in a closed model, the requests of that time are never sent
 	}
 	return g, true
 }
 
-// stallOf returns what the stalls of the load generator have touched. A stall shows in the arrivals that were sent more
-// than tolerance late. interval is the time between two arrivals of a worker, and each has perArrival requests.
+// stallOf returns the measurements that stalls of the load generator may have affected. A stall shows in the arrivals
+// that were sent more than tolerance late. interval is the time between two arrivals of a worker, and each arrival has
+// perArrival requests.
 //
-// A stall also touches the requests that are in flight, and those that queue at the target behind the burst of late
-// ones. Workers count the first, whether or not any is late, and Little's law gives another estimate. The
-// second are taken to be as many as the late ones.
+// A stall also affects the requests in flight. Workers count these, whether or not any arrival is late, and Little's
+// law gives a second estimate. Finally, requests queue at the target behind the burst of late requests. Their number is
+// assumed to equal the number of late requests.
 func stallOf(
 	m *stats.Measures, timeouts uint64, tolerance, interval time.Duration, perArrival float64,
 ) (g threshold.Gap) {

@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// withStall returns a job of divided whose requests of the sixth second leave a second late. Every n-th request fails.
+// withStall returns a job built by the helper divided, in which the requests of the sixth second are sent a second
+// late. Every n-th request fails.
 func withStall(n int, took time.Duration) *Ending {
 	count := 0
 	return divided(func(_ string, s *load.Sample) {
@@ -32,7 +33,7 @@ func withStall(n int, took time.Duration) *Ending {
 	})
 }
 
-func TestAStallHidesNoBrokenTarget(t *testing.T) {
+func TestAStallDoesNotHideABrokenTarget(t *testing.T) {
 	const never, fast = 1 << 30, 10 * time.Millisecond
 	for _, c := range []struct {
 		failing int
@@ -67,7 +68,7 @@ func TestAStallInFlightExcusesOnlyTimeouts(t *testing.T) {
 	}
 }
 
-func TestALostWorkerHidesNoBrokenTarget(t *testing.T) {
+func TestALostWorkerDoesNotHideABrokenTarget(t *testing.T) {
 	for failing, want := range map[int]int{1: exitcode.Failed, 2: exitcode.Failed, 50: exitcode.Incomplete} {
 		e := withStall(failing, time.Millisecond)
 		r := e.Result
@@ -135,7 +136,7 @@ func TestATimeoutNeverPassesALimitThatItHasReached(t *testing.T) {
 }
 
 // Every tenth request of the workflow wf fails.
-func TestTheDefaultLimitsAllErrorsThatTheJobDoesNot(t *testing.T) {
+func TestTheDefaultCoversErrorsWithoutAStatedLimit(t *testing.T) {
 	const advice = ", must be < 1% by default; to allow that, add the threshold 'error_rate <= 10%'\n"
 	for stated, want := range map[string]string{
 		"p95 < 400ms":          "\nfailed: error_rate is 9.901%" + advice,
@@ -191,7 +192,7 @@ func TestAWorkflowThatLacksAValueFailsTheTarget(t *testing.T) {
 }
 
 // Users are planned for 10 s. A late worker begins its half of their iterations 8 s after the other worker.
-func TestALateWorkerFailsNoRate(t *testing.T) {
+func TestALateWorkerDoesNotFailARateThreshold(t *testing.T) {
 	plan := load.WithUsers(load.Stage{From: 2, To: 2, For: 10 * time.Second})
 	for isLate, want := range map[bool]int{true: exitcode.Unreliable, false: exitcode.Failed} {
 		e := sequence{seconds: "wwwwwwwwww", steps: true}.run()

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// absence is the lost load of users without a number of iterations, in user-milliseconds. Their requests have no plan,
-// so a count of requests cannot show that users did not run.
+// absence is the lost load of users that have no fixed number of iterations, in user-milliseconds. Their requests have
+// no plan, so a count of requests cannot show that users did not run.
 type absence struct{ lost, planned uint64 }
 
 // absenceIn returns the absence of the users of some shards.
@@ -27,7 +27,8 @@ func absenceIn(r *protocol.JobResult, lines []stats.Line) (a absence) {
 	return a
 }
 
-// absence returns the absence of a part's users after the warm-up. Like lost arrivals, all lost time counts there.
+// absence returns the absence of a part's users after the warm-up. As with lost arrivals, all lost time is attributed
+// to the time after the warm-up.
 func (p *part) absence() absence {
 	a := absenceIn(p.result, p.lines)
 	for i := range p.lines {
@@ -49,7 +50,7 @@ func userSeconds(lost, planned float64) string {
 	return fmt.Sprintf("%.1f of %.0f user-seconds", lost, planned)
 }
 
-// requests returns how many requests the absent users would have sent, at the pace of the users who have sent some.
+// requests returns how many requests the absent users would have sent, at the pace of the users who did run.
 func (a absence) requests(sent uint64) float64 {
 	switch {
 	case a.lost == 0:
@@ -60,7 +61,7 @@ func (a absence) requests(sent uint64) float64 {
 	return math.Ceil(float64(sent) * float64(a.lost) / float64(a.planned-a.lost))
 }
 
-// lacksUsers reports whether users may have sent any number of further requests, because no result has come.
+// lacksUsers reports whether users may have sent any number of further requests, because the job has no final result.
 func (e *Ending) lacksUsers() bool {
 	isUncounted := func(p results.Plan) bool { return p.Closed && p.Planned == 0 }
 	return !e.Result.State.Terminal() && slices.ContainsFunc(e.Plan, isUncounted)
@@ -75,8 +76,8 @@ func lostShare(limit float64, lost, planned uint64, absent absence, meaning stri
 	return t
 }
 
-// userDelay returns what stands for the p99 of the generator delay of users: their longest stall, if stalls have taken
-// more than 1 % of their time. With a rate, that share of the requests would have been late.
+// userDelay returns the closed-model equivalent of the p99 of the generator delay: the users' longest stall, if stalls
+// have taken more than 1 % of their time. In an open model, that share of the requests would have been late.
 func userDelay(sum *stats.Line) time.Duration {
 	if sum.UserTimeStalled > sum.UserTime/100 {
 		return sum.LongestStall

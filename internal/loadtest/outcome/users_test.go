@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// withUsers returns a job of divided whose workflow wf has 1,000 user-seconds, and pay has 10.
+// withUsers returns a job built by the helper divided, in which the workflow wf has 1,000 user-seconds, and pay has 10.
 func withUsers(wf, pay stats.Line, change func(string, *load.Sample)) *Ending {
 	e := divided(change)
 	r := e.Result
@@ -98,7 +98,7 @@ func TestAShareOfUsersWithALostWorkerDecidesNothing(t *testing.T) {
 	}
 }
 
-func TestARequestInFlightDuringAStallBlamesNobody(t *testing.T) {
+func TestARequestInFlightDuringAStallDoesNotFailTheTarget(t *testing.T) {
 	for stalled, want := range map[time.Duration]int{
 		0: exitcode.Failed, time.Second: exitcode.Failed, 6 * time.Second: exitcode.Unreliable,
 	} {

@@ -76,7 +76,7 @@ func TestACancellationInTheWarmUpCrossesNoThreshold(t *testing.T) {
 		e.printed(false))
 }
 
-func TestTheTimeInTheQueueIsNoTimeOfTheRun(t *testing.T) {
+func TestTheRunTimeExcludesTheTimeInTheQueue(t *testing.T) {
 	e := Ending{Result: result(protocol.JobCompleted), Status: protocol.JobStatus{Waited: 6700 * time.Millisecond}}
 	require.Contains(t, e.printed(false), "COMPLETED after 3.3s and 6.7s in the queue")
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// MinPassword is the minimum length of a password, in bytes. Passwords are random tokens, so a fast hash protects them,
-// and strangers cannot make the gate spend CPU time on a slow one.
+// MinPassword is the minimum length of a password, in bytes. Passwords are random tokens, so a fast hash is enough to
+// protect them. A slow hash would let strangers use up the gate's CPU time.
 const MinPassword = 16
 
 // Logins are the clients that may open the gate's pages.
@@ -34,7 +34,7 @@ func (l *Logins) add(client string, value yamlfile.Node) error {
 	return nil
 }
 
-// Accepts reports whether a password is that of a client.
+// Accepts reports whether password is the client's password.
 func (l *Logins) Accepts(client, password string) bool {
 	want, known := l.hashes[client]
 	got := sha256.Sum256([]byte(password))

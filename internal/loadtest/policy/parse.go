@@ -115,7 +115,7 @@ func (t *team) setTargets(value yamlfile.Node, path string) error {
 	return nil
 }
 
-// list reads a list of texts. A single text is a list of one.
+// list reads a list of texts. A single text counts as a list with one element.
 func list(value yamlfile.Node, path string) ([]string, error) {
 	items, isList := value.Items()
 	if !isList {

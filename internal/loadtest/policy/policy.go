@@ -13,8 +13,8 @@
 //	  ben: sha256:HEX
 //
 // A team sees and cancels its own jobs, shares a budget, and takes turns with other teams. Operators see and cancel all
-// jobs. Who is neither may not submit any. With logins, the gate's pages ask for a password, and show a client only
-// the jobs that it may see. docs/operating/security.md describes the file.
+// jobs. A client that is neither in a team nor an operator may not submit jobs. With logins, the gate's pages ask for a
+// password, and show a client only the jobs that it may see. docs/operating/security.md describes the file.
 //
 //simvet:outside it reads files
 package policy
@@ -30,7 +30,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// Policy is what the file says. It does not change.
+// Policy is the parsed content of a policy file. It is immutable.
 type Policy struct {
 	operators names
 	teams     []team
@@ -40,11 +40,11 @@ type Policy struct {
 type team struct {
 	clients names
 	rights  gate.Rights
-	targets *targets.Rules // nil: all
+	targets *targets.Rules // nil allows all targets
 	hosts   []string       // the list that targets were parsed from
 }
 
-// names are names of clients; one that ends with * stands for all that begin like it.
+// names is a list of client names. A name that ends with * matches all names with that prefix.
 type names []string
 
 func (n names) has(client string) bool {
@@ -97,7 +97,7 @@ func (p *Policy) teamOf(client string) *team {
 }
 
 // checkTargets restricts a job to the team's targets, which workers enforce for each connection. A job that names
-// another host is refused at once: that is a clearer message.
+// another host is refused at once, because that gives a clearer message than failing connections.
 func (t *team) checkTargets(spec *protocol.JobSpec) error {
 	for i := range spec.Workflows {
 		target := &spec.Workflows[i].Target

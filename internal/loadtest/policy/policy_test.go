@@ -74,7 +74,7 @@ func TestMistakesInAPolicyAreNamed(t *testing.T) {
 	}
 }
 
-func TestAClientWithTheNameOfATeamIsNotOfIt(t *testing.T) {
+func TestAClientNamedLikeATeamIsNotAMember(t *testing.T) {
 	p, err := Parse("policy.yaml", []byte(shops))
 	require.NoError(t, err)
 	require.NotEqual(t, "shop", p.Rights("shop").Group)

@@ -18,7 +18,7 @@ const (
 	margin     = 0.7  // how far the grid reaches beyond the bracket
 )
 
-// What is not known about a target, besides its highest rate. Estimate tries all combinations.
+// The unknown properties of a target, besides its highest rate. The function estimate tries all combinations.
 var (
 	// powers says how steeply bad requests increase around the highest rate: with the power 10, a rate that is 10 %
 	// higher has 2.6 times as many. A queue with a fixed service time fills at once, other queues gradually.
@@ -62,7 +62,8 @@ func estimate(low, high float64, steps []Step) Estimate {
 }
 
 // weigh multiplies the probability of each candidate rate by the likelihood of the step's result, assuming that the
-// candidate is the highest rate that holds. The number of episodes has a Poisson distribution.
+// candidate is the highest rate that holds. The number of episodes, which are bursts of bad requests, has a Poisson
+// distribution.
 func (s Step) weigh(rates []float64, first, power, episode float64) {
 	size := max(1, episode*s.Rate)
 	seen, allowed, all := s.Bad/size, s.Allowed/size, s.Requests/size
@@ -100,11 +101,11 @@ func prior(first float64, cells int, steps []Step) []float64 {
 	return rates
 }
 
-// throughput is how many arrivals a second an overloaded target answers.
+// throughput is how many arrivals a second an overloaded target responds to.
 type throughput struct{ rate, deviation float64 } // the deviation is relative
 
 // saturation returns the mean throughput of the overloaded steps. It includes steps from the highest rate downward, up
-// to the last one whose rate exceeds that mean. The rate of the result is 0 if no step was overloaded.
+// to the last step whose rate exceeds that mean. The rate of the result is 0 if no step was overloaded.
 func saturation(steps []Step) (answered throughput) {
 	sorted := slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return s.Late || s.Answered <= 0 })
 	slices.SortFunc(sorted, func(a, b Step) int { return cmp.Compare(b.Rate, a.Rate) })

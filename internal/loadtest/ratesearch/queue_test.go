@@ -10,18 +10,18 @@ import (
 type queue struct {
 	servers int
 	service time.Duration
-	arrive  bool          // at random, like independent users: M/D/n
-	random  bool          // the service time, too, with an exponential distribution: M/M/n
-	limit   time.Duration // of the p99
+	arrive  bool          // arrivals are random, like independent users: M/D/n
+	random  bool          // service times are random too, with an exponential distribution: M/M/n
+	limit   time.Duration // the limit on the p99
 	errors  float64       // share of the requests that fail, at any rate
-	slow    time.Duration // that each answer takes in addition, without a server
-	endless bool          // growth is not looked for
+	slow    time.Duration // extra time of each response, which occupies no server
+	endless bool          // steps do not check for growing response times
 	sends   float64       // arrivals a second that the load generator can send; 0: any
 }
 
 func (q queue) capacity() float64 { return float64(q.servers) / q.service.Seconds() }
 
-// highest returns the rate at which the p99 of a queue that never ends is at its limit.
+// highest returns the rate at which the steady-state p99 of the queue is at its limit.
 func (q queue) highest() float64 {
 	late, rounds := q.late, 40
 	switch {
@@ -49,8 +49,8 @@ func (q queue) lateAfterHours(rate float64) float64 {
 	return s.Bad / s.Requests
 }
 
-// late returns the share of requests beyond the limit in M/M/n, where the waiting time is distributed exponentially if
-// there is any, and Erlang's C formula is the probability of that.
+// late returns the share of requests beyond the limit in M/M/n. Erlang's C formula gives the probability that a request
+// waits, and the waiting time is then distributed exponentially.
 func (q queue) late(rate float64) float64 {
 	n, limit, served := float64(q.servers), q.limit.Seconds(), 1/q.service.Seconds()
 	load := rate / served
@@ -63,13 +63,13 @@ func (q queue) late(rate float64) float64 {
 	wait /= sum + wait
 	spare := n*served - rate
 	if math.Abs(spare-served) < 1e-9 {
-		spare += 1e-6 // the formula has a gap there
+		spare += 1e-6 // the formula has a singularity there
 	}
 	return (1-wait)*math.Exp(-served*limit) +
 		wait*(spare*math.Exp(-served*limit)-served*math.Exp(-spare*limit))/(spare-served)
 }
 
-// run plays a step.
+// run simulates a step.
 func (q queue) run(d Decision, random *rand.Rand) Step {
 	const part = time.Second / 4
 	length, warmUp, at := d.Length.Seconds(), d.WarmUp.Seconds(), 0.0

@@ -15,18 +15,19 @@ type Config struct {
 	// Allowed is the smallest share of bad requests that a criterion allows: 0.01 for a p99. Steps near the highest
 	// rate are long enough for this share to be at least one request.
 	Allowed float64
-	// Journey is the time from the first request of an arrival to its last. The target gets all requests at the rate of
-	// a step only after that time, and a step ends that much later than its last arrival.
+	// Journey is the time from the first request of an iteration to its last request. The target gets all requests at
+	// the rate of a step only after that time, and a step ends that much later than its last arrival.
 	Journey time.Duration
 }
 
-// plannedSteps is the number of steps whose journeys the time of a search must allow for.
+// plannedSteps is the number of steps for which a search budgets the wait for Config.Journey.
 const plannedSteps = 12
 
-// Waiting returns how much of For a search is expected to spend on waiting for journeys, and not on measuring.
+// Waiting returns how much of For a search is expected to spend on waiting for iterations to finish (see Journey), and
+// not on measuring.
 func (c Config) Waiting() time.Duration { return plannedSteps * 2 * c.Journey }
 
-// measuring returns the time from which the lengths of steps follow.
+// measuring returns the time available for measuring, from which the lengths of steps are derived.
 func (c Config) measuring() time.Duration { return max(c.For-c.Waiting(), min(c.For, MinTime)) }
 
 // MinTime is the shortest time for a search, without Config.Waiting.
@@ -51,10 +52,12 @@ type Step struct {
 // Holds reports whether the step met all criteria.
 func (s Step) Holds() bool { return !s.Late && s.Bad <= s.Allowed }
 
-// isConclusive reports whether the step has enough requests to allow a bad one. A shorter step often holds by chance.
+// isConclusive reports whether the step has enough requests for the criteria to allow one bad request. A shorter step
+// often holds by chance.
 func (s Step) isConclusive() bool { return s.Allowed >= 1 }
 
-// isRefutedBy reports whether the step has held by chance: it is short, and a longer one has failed at no higher rate.
+// isRefutedBy reports whether the step has held by chance: it is short, and a longer step has failed at the same or a
+// lower rate.
 func (s Step) isRefutedBy(later []Step) bool {
 	return !s.isConclusive() && slices.ContainsFunc(later, func(l Step) bool {
 		return l.isConclusive() && !l.Late && !l.Holds() && l.Rate <= s.Rate
@@ -64,7 +67,7 @@ func (s Step) isRefutedBy(later []Step) bool {
 // State is what a search has found out.
 type State uint8
 
-// The states. Only in Searching there is another step.
+// The states of a search. Searching is the only state in which another step follows.
 const (
 	Searching State = iota
 	Found
@@ -79,7 +82,7 @@ type Decision struct {
 	State          State
 	Rate           float64       // of the next step
 	Length, WarmUp time.Duration // of the next step; Length includes the warm-up, which is not measured
-	Confirms       bool          // the next step tests the result of the others
+	Confirms       bool          // the next step verifies the result of the earlier steps
 	Estimate
 }
 
@@ -109,7 +112,7 @@ func Plan(c Config, steps []Step) Decision {
 	return d
 }
 
-// narrow decides on the short steps, which estimate the highest rate. It leaves time for one that confirms it.
+// narrow plans the short steps, which estimate the highest rate. It leaves time for a long step that confirms the rate.
 func narrow(c Config, steps []Step) Decision {
 	b := bracketOf(steps)
 	held, failed, late := b.held, b.failed, b.late
@@ -159,7 +162,7 @@ func narrow(c Config, steps []Step) Decision {
 func (c Config) lengths(near bool, rate float64) (length, warmUp time.Duration) {
 	all := c.measuring()
 	length, warmUp = all/45, all/220
-	requests := 4.0 // fewer would say nothing
+	requests := 4.0 // fewer requests would prove nothing
 	if near {
 		length, warmUp = all/14, all/110
 		requests = 1 / max(c.Allowed, 0.001)
@@ -176,7 +179,7 @@ func spent(steps []Step) (sum time.Duration) {
 	return sum
 }
 
-// bracket is where the highest rate is.
+// bracket is the range of rates that contains the highest rate that holds.
 type bracket struct {
 	held   float64 // the highest rate that held; 0 if none did
 	failed float64 // the lowest rate above held at which the target failed; 0 if there is none
@@ -203,7 +206,7 @@ func bracketOf(steps []Step) (b bracket) {
 	return b
 }
 
-// lowest returns the lower one of two rates; a is 0 if there is none yet.
+// lowest returns the lower of two rates. a is 0 if there is no rate yet.
 func lowest(a, b float64) float64 {
 	if a == 0 {
 		return b

@@ -16,7 +16,7 @@ func config() Config {
 	return Config{Start: 10, Lowest: 1, Highest: 1e6, For: 110 * time.Second, Allowed: 0.01}
 }
 
-// search searches until its end, and checks its bounds.
+// search runs a rate search to its end, and checks that it stays within the bounds of c.
 func search(t *testing.T, c Config, q queue, seed uint64) (Decision, []Step) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 1))
@@ -43,7 +43,7 @@ func search(t *testing.T, c Config, q queue, seed uint64) (Decision, []Step) {
 	}
 }
 
-func TestATargetThatFailsSomeRequestsAtAnyRateHoldsNone(t *testing.T) {
+func TestNoRateHoldsIfSomeRequestsFailAtAnyRate(t *testing.T) {
 	c, none := config(), 0
 	c.Start, c.For = 5, time.Minute
 	for seed := range uint64(100) {
@@ -55,15 +55,16 @@ func TestATargetThatFailsSomeRequestsAtAnyRateHoldsNone(t *testing.T) {
 	require.Greater(t, none, 85, "the others are lucky in a long step")
 }
 
-// With a fixed service time, a queue holds all that its servers can do. With random arrivals and service times, the p99
-// reaches its limit before, and needs many requests to be known: then the interval has to say so.
+// With a fixed service time, a queue sustains the full capacity of its servers. With random arrivals and service times,
+// the p99 reaches its limit at a lower rate, and takes many requests to measure. The interval must reflect that
+// uncertainty.
 func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
 	seeds := need.Of(5, 150)
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		name         string
 		queue        queue
-		near, inside float64 // shares of the searches: within 5 %, and whose interval contains the truth
+		near, inside float64 // shares of the searches that end within 5 %, and whose interval has the true rate
 	}{
 		{"4 servers, 20 ms", queue{servers: 4, service: 20 * ms, limit: 200 * ms}, 1, 1},
 		{"4 servers, 20 ms, and a high limit", queue{servers: 4, service: 20 * ms, limit: time.Second}, 1, 0.95},
@@ -148,8 +149,8 @@ func TestOneDisturbedStepDecidesNothing(t *testing.T) {
 	}
 }
 
-// The target takes 20 requests a second, and a burst of some more. It refuses the rest at once.
-func TestABurstIsNotTakenForARate(t *testing.T) {
+// The target accepts 20 requests a second, plus a limited burst. It refuses the other requests at once.
+func TestABurstIsNotMistakenForASustainableRate(t *testing.T) {
 	for _, burst := range []float64{10, 100, 300, 1000} {
 		c, tokens := config(), burst
 		c.Start = 5

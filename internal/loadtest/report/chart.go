@@ -41,8 +41,7 @@ func milliseconds() unit { return unit{logarithmic: true, value: duration, tick:
 // maxLines is how many lines a chart has at most: more cannot be told apart.
 const maxLines = 8
 
-// draw fills in what the template needs. length is the number of points that fit in the width; the last one may be a
-// part of a point.
+// draw fills in what the template needs. length is the number of points that fit in the width, and may be fractional.
 func (c *chart) draw(length float64, u unit) {
 	var all []float64
 	for _, l := range c.Lines {
@@ -73,7 +72,7 @@ func (c *chart) draw(length float64, u unit) {
 	}
 }
 
-// spread returns the highest value divided by the lowest positive one.
+// spread returns the highest value divided by the lowest positive value.
 func spread(values []float64) float64 {
 	low, high := math.Inf(1), 0.0
 	for _, v := range values {

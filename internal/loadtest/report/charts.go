@@ -47,8 +47,8 @@ func stepLines(s *series.Series) []series.Line {
 	return lines
 }
 
-// shownPoints returns how many of the points a chart shows. A last one that is less than half of a step is left out: a
-// few requests in a few milliseconds would look like a peak, or like a dip.
+// shownPoints returns how many of the points a chart shows. The last point is left out if it covers less than half of
+// the series' interval: a few requests in a few milliseconds would look like a peak, or like a dip.
 func shownPoints(s *series.Series) int {
 	n := len(s.Points)
 	if n > 1 && s.LengthMS-float64(n-1)*s.StepMS < s.StepMS/2 {
@@ -57,7 +57,7 @@ func shownPoints(s *series.Series) int {
 	return n
 }
 
-// width returns the length of the shown points, in steps.
+// width returns the length of the shown points, in intervals of the series.
 func width(s *series.Series) float64 {
 	return min(float64(shownPoints(s)), max(s.LengthMS/s.StepMS, 0.01))
 }
@@ -94,7 +94,7 @@ func answered(p *series.Point) uint64 {
 	return p.Answered
 }
 
-// warmUpSteps returns when the warm-up ends, in steps of the series.
+// warmUpSteps returns when the warm-up ends, in intervals of the series.
 func warmUpSteps(d *results.Document) float64 {
 	if d.WarmUpMS == 0 {
 		return 0
@@ -115,7 +115,7 @@ func total(d *results.Document, points []series.Point, count func(*series.Point)
 	return sum
 }
 
-// occurs reports whether any point has a count, also in the warm-up.
+// occurs reports whether count is nonzero for any point, including the points of the warm-up.
 func occurs(points []series.Point, count func(*series.Point) uint64) bool {
 	for i := range points {
 		if count(&points[i]) > 0 {
@@ -161,8 +161,8 @@ func planned(p *series.Point) uint64 {
 	return *p.Planned
 }
 
-// plannedRates returns the planned rates until the plan ends. It usually ends within a point, which has fewer requests
-// than the one before, but not a lower rate: that point is left out.
+// plannedRates returns the planned rates until the plan ends. The plan usually ends within a point, which then has
+// fewer requests than the previous point although the rate is not lower. That point is left out.
 func plannedRates(s *series.Series) []float64 {
 	values := rates(s, s.Points, planned)
 	end := len(values)
@@ -293,7 +293,7 @@ func unsentWhileRunning(d *results.Document) func(*series.Point) uint64 {
 	return func(p *series.Point) uint64 { return p.NotSent - cancelled[p] }
 }
 
-// groupCharts compares workflows, or datacenters: those with the most requests.
+// groupCharts compares the workflows, or the datacenters, that have the most requests.
 func groupCharts(d *results.Document, lines []series.Line) []chart {
 	s := d.Series
 	sorted := slices.SortedStableFunc(slices.Values(lines), func(a, b series.Line) int {

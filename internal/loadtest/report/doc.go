@@ -1,11 +1,11 @@
 // Package report shows a job's result as one HTML page.
 //
 //	Write(w, document)      a page that opens from disk, prints, and can be attached to a mail
-//	WriteWith, WriteBody    the same as a page that is updated while the job runs, and its content only
+//	WriteWith, WriteBody    a page that is updated while the job runs, and the content for such an update
 //
-// The page needs nothing besides itself: its charts are SVG, made here, and its policy forbids the browser to load
-// anything. Without scripts only the values under the pointer are missing. Names, URLs and messages of users are
-// text wherever they appear.
+// The page needs nothing besides itself: its charts are SVG, made here, and its Content-Security-Policy forbids the
+// browser to load anything. Without scripts only the values under the pointer are missing. Names, URLs and messages of
+// users are text wherever they appear.
 //
 // A chart has at most maxLines lines. The tables have everything.
 //

@@ -82,7 +82,8 @@ func highestOf(d *results.Document) *highest {
 	return h
 }
 
-// curvePoints returns the places of the steps in the chart. Steps at one rate have one point, at their average time.
+// curvePoints returns the positions of the steps in the chart. Steps at the same rate share a point, at their average
+// response time.
 func curvePoints(steps []results.RateStep, x, y scale, of func(*results.RateStep) *float64) (points []string) {
 	for i := 0; i < len(steps); {
 		rate, sum, n := steps[i].Rate, 0.0, 0

@@ -21,7 +21,7 @@ type Job struct {
 	Headline *results.Headline // nil if it is not known yet
 }
 
-// Badge returns the job's verdict, or its state until it has one.
+// Badge returns the job's verdict, or its state while it has no verdict.
 func (j Job) Badge() badge {
 	h := cmp.Or(j.Headline, &results.Headline{})
 	switch state := h.State(j.State.String()); {
@@ -51,7 +51,7 @@ type Datacenter struct {
 	Leaving       bool
 }
 
-// Problem says why no job can start in the datacenter; "" if one can, now or when cores are free.
+// Problem says why no job can start in the datacenter. It returns "" if a job can start, now or when cores are free.
 func (d Datacenter) Problem() string {
 	switch {
 	case d.Leaving:
@@ -62,7 +62,7 @@ func (d Datacenter) Problem() string {
 	return ""
 }
 
-// InUse returns how many cores jobs have.
+// InUse returns how many cores are allocated to jobs.
 func (d Datacenter) InUse() uint32 { return d.Cores - min(d.Free, d.Cores) }
 
 // List is what a gate shows of its jobs.

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-func TestAListOfJobsCountsThoseThatWaitByThemselves(t *testing.T) {
+func TestAListOfJobsCountsWaitingJobsSeparately(t *testing.T) {
 	var page strings.Builder
 	require.NoError(t, WriteJobs(&page, List{Jobs: []Job{
 		{ID: "j1", State: protocol.JobRunning}, {ID: "j2", State: protocol.JobQueued, Place: 1},

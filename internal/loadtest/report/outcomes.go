@@ -6,7 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// outcomeTable shows what has become of requests. All of its shares are of one number, which Share names.
+// outcomeTable shows the outcomes of requests. All of its percentages have the same base, which Share names.
 type outcomeTable struct {
 	Title, Share string
 	Rows         []outcomeRow

@@ -60,10 +60,10 @@ type page struct {
 	WarmUp   float64 // the percentage of a chart's width that the warm-up covers
 
 	Times  []quantile           // of the response times
-	Limits []*results.Threshold // thresholds that the job states, and default ones that were crossed
+	Limits []*results.Threshold // thresholds that the job states, and default thresholds that were crossed
 	Held   int                  // number of default thresholds that held, and are not in Limits
 
-	Highest *highest // what a search has found; nil without one
+	Highest *highest // what a search for the highest rate has found; nil without a search
 
 	IsList      bool // the page is a list of jobs
 	Jobs        []Job
@@ -126,7 +126,7 @@ func pageOf(whole *results.Document) *page {
 	return p
 }
 
-// ShowWorkflows reports whether the table of workflows says more than that of all requests.
+// ShowWorkflows reports whether the table of workflows adds anything to the table of all requests.
 func (p *page) ShowWorkflows() bool {
 	return len(p.Workflows) > 1 || len(p.Charts) > 2 ||
 		slices.ContainsFunc(p.Workflows, func(w results.Workflow) bool { return len(w.Steps) > 0 })
@@ -190,7 +190,7 @@ func tilesOf(d *results.Document) []tile {
 type quantile struct {
 	Name                  string
 	FromPlan, From, Delay *float64
-	Interval              string // of FromPlan
+	Interval              string // the confidence interval of FromPlan
 }
 
 func quantilesOf(d *results.Document) (out []quantile) {

@@ -45,7 +45,6 @@ func TestAPageWithoutAVerdictSaysSo(t *testing.T) {
 	require.Contains(t, written(t, d), ">no verdict<")
 }
 
-// Whatever text of a user appears in a page, it is neither markup nor a script.
 func TestAPassWithErrorsIsNotGreen(t *testing.T) {
 	d := sample()
 	d.ExitCode, d.UncheckedErrors, d.Reason = exitcode.OK, 0.88, "88% of the requests failed"
@@ -63,13 +62,14 @@ func TestChartsMarkTheWarmUpAndTheirLegendsLeaveItOut(t *testing.T) {
 	require.Regexp(t, `>sent<output data-v="[^"]*">avg 333`, page)
 }
 
+// Whatever text of a user appears in a page, it is neither markup nor a script.
 func TestTextOfUsersStaysText(t *testing.T) {
 	const hostile = `</script></title></style><img src=x onerror=alert(1)>"'><b>{{.}}|`
 	text, err := json.Marshal(sample())
 	require.NoError(t, err)
 	quoted, err := json.Marshal(hostile)
 	require.NoError(t, err)
-	// Every string of the document, and every key of its maps, except those that are times.
+	// Replace every string of the document, and every key of its maps, except for times.
 	replaced := regexp.MustCompile(`"[^"]*"(:?)`).ReplaceAllStringFunc(string(text), func(found string) string {
 		isKey := strings.HasSuffix(found, ":") && !strings.HasPrefix(found, `"status 503`)
 		if isKey || strings.HasPrefix(found, `"2026-`) {
@@ -105,7 +105,7 @@ func TestBrowserRunsTheScript(t *testing.T) {
 	b, found := browser.Find()
 	need.Installed(t, "Chromium", found)
 	path := filepath.Join(t.TempDir(), "report.html")
-	// The page's own script does the work: this adds an event only, by a second script that the policy must refuse.
+	// Add a second script, which the policy must refuse.
 	refused := `<script>document.title = "a foreign script ran"</script>`
 	page := strings.Replace(written(t, sample()), "</body>", refused+"</body>", 1)
 	require.NoError(t, os.WriteFile(path, []byte(page), 0o600))
@@ -127,7 +127,7 @@ func TestOldOrEmptyResultsHaveAPage(t *testing.T) {
 	require.NotContains(t, text, "Inf")
 }
 
-// A short job has one point, and others have none of which anything was measured.
+// A short job may have a single point, or no point with any measurement.
 func TestChartsOfVeryShortJobs(t *testing.T) {
 	for _, n := range []int{1, 2} {
 		d := sample()
@@ -148,7 +148,7 @@ func TestChartsOfVeryShortJobs(t *testing.T) {
 	}
 }
 
-// How many requests users send who wait for their answers is known at the end only, and so is the exit code.
+// In a closed model, the number of requests is known only at the end, and so is the exit code.
 func TestPageOfARunningJobSaysWhatIsKnown(t *testing.T) {
 	d := sample()
 	d.State, d.Live, d.Planned = "RUNNING", &results.Live{}, 0

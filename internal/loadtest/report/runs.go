@@ -23,7 +23,7 @@ type run struct {
 	Badge badge
 }
 
-// Ended is results.Document.Ended.
+// Ended returns the number of requests that have ended, like results.Document.Ended.
 func (r run) Ended() uint64 { return r.Requests - min(r.Interrupted, r.Requests) }
 
 // At returns when the job was started.

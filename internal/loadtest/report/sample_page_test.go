@@ -11,10 +11,10 @@ import (
 )
 
 // internal/dev/pictures takes the manual's screenshot of this page.
-func TestTheSamplePageIsThatOfACurrentResult(t *testing.T) {
+func TestTheSamplePageShowsACurrentResult(t *testing.T) {
 	d := sample()
 	for i := range d.Workflows {
-		d.Workflows[i].Steps = nil // those of the sample are counted as by an older version
+		d.Workflows[i].Steps = nil // the sample counts its steps in an older format
 	}
 	page := written(t, d)
 	require.NotContains(t, page, "An older version")

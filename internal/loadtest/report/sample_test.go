@@ -61,7 +61,7 @@ func sample() *results.Document {
 	return d
 }
 
-// pointOf returns a second of a workflow.
+// pointOf returns the point for one second of a workflow.
 func pointOf(random *rand.Rand, second, workflow int) series.Point {
 	planned := uint64(min(second+1, 60)) * []uint64{7, 3, 1}[workflow]
 	slow := 1.0
@@ -122,7 +122,7 @@ func higher(a, b *float64) *float64 {
 	return &v
 }
 
-// finish sets what follows from the series.
+// finish sets the totals of the document that are derived from the series.
 func finish(d *results.Document, s *series.Series) {
 	quantiles := func(of ...float64) results.Quantiles {
 		fastest, p999 := of[0]/4, (of[3]+of[4])/2

@@ -43,7 +43,7 @@ func (p *page) Stale() string {
 	return p.Live.Stale
 }
 
-// Why explains the verdict or the state. A search has its own answer.
+// Why explains the verdict or the state. A search for the highest rate has its own explanation.
 func (p *page) Why() string {
 	if p.Highest != nil {
 		return p.Message

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// Version is the version of the format. Files without one are of version 1, too.
+// Version is the version of the format. Files without a version field are of version 1, too.
 const Version = 1
 
 // Document is the content of results.json. Times in milliseconds have names that end in _ms.
@@ -40,7 +40,7 @@ type Document struct {
 	OK       uint64 `json:"ok" jsonschema:"with a status under 400"`
 	Failed   uint64 `json:"failed" jsonschema:"with another response, or no connection could be made"`
 	Unknown  uint64 `json:"unknown" jsonschema:"sent, without a response"`
-	// Interrupted requests are no errors.
+	// Interrupted requests do not count as errors.
 	Interrupted uint64            `json:"interrupted,omitempty" jsonschema:"in flight when the load was stopped"`
 	NotSent     map[string]uint64 `json:"not_sent" jsonschema:"by reason"`
 	Followed    uint64            `json:"followed" jsonschema:"additional requests, to follow redirects"`
@@ -168,7 +168,7 @@ type Line struct {
 	UserSecondsStalled float64 `json:"user_seconds_stalled,omitempty" jsonschema:"their worker stood still"`
 }
 
-// Accounting returns the sum of the reconciliation. It is zero for a job that never started.
+// Accounting returns the sum of the accounting lines of all shards. It is zero for a job that never started.
 func (d *Document) Accounting() Line {
 	if len(d.Reconciliation) == 0 {
 		return Line{}
@@ -248,7 +248,7 @@ type Counts struct {
 	Traffic
 }
 
-// IterationsNote explains a result of which CountsIterations is true.
+// IterationsNote explains a result for which CountsIterations is true.
 const IterationsNote = "An older version has written this result: it counts a user's way through all steps as one " +
 	"request, with its pauses in the response times."
 

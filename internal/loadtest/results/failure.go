@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Failure is a failed request with its answer: one of the first of its workflow, step and cause.
+// Failure is a failed request with its response. A result keeps the first few for each workflow, step and cause.
 type Failure struct {
 	Workflow string    `json:"workflow"`
 	Step     string    `json:"step,omitempty"`
@@ -35,7 +35,7 @@ func (d *Document) FirstFailures() (first []Failure) {
 	return first
 }
 
-// Exchange is a request and its answer, as text. Secrets, cookies and the like are replaced by ***.
+// Exchange is a request and its response, as text. Secrets, cookies and the like are replaced by ***.
 type Exchange struct {
 	Request Request `json:"request"`
 	Answer  *Answer `json:"answer,omitempty" jsonschema:"missing if there was none"`
@@ -48,23 +48,23 @@ type Request struct {
 	Content
 }
 
-// Answer is what a server has answered.
+// Answer is a server's response.
 type Answer struct {
 	Status uint16 `json:"status"`
 	Content
 }
 
-// Content is the header and the body of a request or an answer.
+// Content is the header and the body of a request or a response.
 type Content struct {
 	Headers []string `json:"headers,omitempty" jsonschema:"such as: Accept: text/html"`
 	Body    string   `json:"body,omitempty" jsonschema:"without compression"`
 	Cut     bool     `json:"body_cut,omitempty" jsonschema:"the body was longer, or not all of it arrived"`
 }
 
-// String returns the request as one reads HTTP.
+// String formats the request like an HTTP message.
 func (r *Request) String() string { return r.Method + " " + r.URL + "\n" + r.text() }
 
-// String returns the answer as one reads HTTP.
+// String formats the response like an HTTP message.
 func (a *Answer) String() string {
 	return strings.TrimSpace(fmt.Sprint(a.Status, " ", http.StatusText(int(a.Status)))) + "\n" + a.text()
 }
@@ -83,8 +83,8 @@ func (c *Content) text() string {
 	return b.String()
 }
 
-// Text returns the exchange for a terminal. What is sent and received has a mark at the beginning of each line, as with
-// curl, so that no text of a server can be taken for one of windtunnel.
+// Text formats the exchange for a terminal. As with curl, each line that was sent or received begins with a marker, so
+// that a server's text cannot be mistaken for windtunnel's output.
 func (e *Exchange) Text() string {
 	text := marked("  > ", e.Request.String())
 	if e.Answer != nil {

@@ -103,7 +103,8 @@ func ReadHead(path string) (*Document, error) {
 // seriesKey is how the last key of a file begins.
 const seriesKey = "  \"series\": "
 
-// Parse decodes a file's content; name is for errors. PowerShell stores it in UTF-16, or with a byte order mark.
+// Parse decodes a file's content; name is for errors. It accepts UTF-16 and a byte order mark, because PowerShell
+// writes files that way.
 func Parse(name string, data []byte) (*Document, error) {
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
 	if err != nil {

@@ -27,7 +27,8 @@ const (
 	LimitGenerator = "generator"
 	LimitTime      = "time"
 	LimitStopped   = "stopped" // by an interrupt, or the gate is gone
-	// LimitUnconfirmed is no verdict: the rate that short steps have found did not hold in a longer one.
+	// LimitUnconfirmed means that there is no verdict: the rate that short steps have found did not hold in a longer
+	// step.
 	LimitUnconfirmed = "unconfirmed"
 )
 
@@ -72,7 +73,7 @@ func PerSecond(rate float64) string {
 	return strconv.FormatFloat(math.Round(rate*unit)/unit, 'f', -1, 64) + "/s"
 }
 
-// RateText formats a measured rate with four digits, or all that it has before the point.
+// RateText formats a measured rate with four significant digits, or as an integer if it has more digits than that.
 func RateText(perSecond float64) string {
 	if perSecond >= 1000 {
 		return strconv.FormatFloat(perSecond, 'f', 0, 64) + "/s"

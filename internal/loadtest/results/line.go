@@ -11,8 +11,8 @@ import (
 // ciCommand matches a line that GitHub Actions would execute, such as "::error::text".
 var ciCommand = regexp.MustCompile(`^(\s*):(:.*::)`)
 
-// OneLine returns a name or a message that others have chosen, so that it can be printed within a line or at its
-// beginning: it cannot start another line, or be taken for a command to a CI system.
+// OneLine sanitizes an untrusted name or message, so that it can be printed within a line or at its beginning: it
+// cannot start another line, or be taken for a command to a CI system.
 func OneLine(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp) {

@@ -35,8 +35,8 @@ func MeasuredOf(d *Document) *Measured {
 	}
 }
 
-// AsMeasured returns the document for a report: with the measured totals in place of the whole job's, if it has them.
-// The report must also show MeasuredNotes.
+// AsMeasured returns the document for a report: with the measured totals, if there are any, in place of the totals of
+// the whole job. The report must also show MeasuredNotes.
 func (d *Document) AsMeasured() *Document {
 	m, v := d.Measured, *d
 	if m == nil {

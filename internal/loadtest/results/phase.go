@@ -3,7 +3,7 @@ package results
 // Phase is a phase of requests, as tables show it.
 type Phase struct {
 	Name         string
-	OfConnecting bool // only a request that makes a connection has it
+	OfConnecting bool // only a request that opens a connection has this phase
 	Quantiles
 }
 

@@ -14,7 +14,7 @@ func CausesOf(all []Cause, outcome string) []Cause {
 
 // NotSentCauses returns why requests were not sent, in words, the most frequent cause first.
 func (d *Document) NotSentCauses() []Cause {
-	all := CausesOf(d.Causes, "not_sent") // They explain no_resources in more detail.
+	all := CausesOf(d.Causes, "not_sent") // These causes explain no_resources in more detail.
 	isExplained := len(all) > 0
 	for _, reason := range slices.Sorted(maps.Keys(d.NotSent)) {
 		if n := d.NotSent[reason]; n > 0 && (reason != "no_resources" || !isExplained) {

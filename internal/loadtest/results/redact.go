@@ -6,8 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
-// Redact removes the credentials from the texts of a result. Workers do that already, but a result may be of another
-// release, or be read from a file.
+// Redact removes the credentials from the texts of a result. Workers do that already, but a result may come from
+// another release, or from a file.
 func (d *Document) Redact() {
 	secrets := redact.New()
 	for i := range d.Failures {

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The results of a job with steps, as its client has written them and as its gate has kept them, a result with the
-// record of an incident, one with measured totals, and one with ranges in its thresholds.
+// The files are: the result of a job with steps, as its client has written it and as its gate has kept it; a result
+// with the record of an incident; a result with measured totals; and a result with ranges in its thresholds.
 func TestResultsOfReleasedVersionsAreReadAndWritten(t *testing.T) {
 	names := []string{
 		"dec3f642/results.json", "dec3f642/results/j65dbpvp.json", "f39a7f30/results.json", "ce261851/results.json",

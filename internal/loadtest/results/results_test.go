@@ -20,8 +20,8 @@ import (
 
 const schemaFile = "../../../docs/results.schema.json"
 
-// schema returns the JSON Schema of a Document. It allows unknown fields, since later versions add some, and requires
-// those that the first released version had.
+// schema returns the JSON Schema of a Document. It allows unknown fields, since later versions add fields, and requires
+// the fields that the first released version had.
 func schema(t *testing.T) *jsonschema.Schema {
 	shared := map[reflect.Type]*jsonschema.Schema{}
 	definitions := map[string]*jsonschema.Schema{}
@@ -49,7 +49,7 @@ func schema(t *testing.T) *jsonschema.Schema {
 	return s
 }
 
-// open allows unknown fields in all objects, and null in no list.
+// open changes a schema to allow unknown fields in all objects, and to forbid null for lists.
 func open(s *jsonschema.Schema) {
 	if s == nil {
 		return

@@ -18,7 +18,8 @@ func (t Tags) String() string {
 	return strings.Join(parts, " ")
 }
 
-// TagsOf returns the tags of a workflow, or with a name the tags of one of its steps, which has the workflow's, too.
+// TagsOf returns the tags of a workflow. If step is not empty, it returns the tags of that step, which include the
+// workflow's tags.
 func TagsOf(plan []Plan, workflow, step string) Tags {
 	for _, p := range plan {
 		if p.Workflow != workflow {

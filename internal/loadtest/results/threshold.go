@@ -13,7 +13,7 @@ type Threshold struct {
 	Seen    string `json:"seen" jsonschema:"the run's value; its range if that is undecided"`
 	Range   *Range `json:"range,omitempty" jsonschema:"of the true value: milliseconds, a share of 1, or requests"`
 	Crossed bool   `json:"crossed"`
-	// Accepted is for lost load: accept_lost in the job file.
+	// Accepted applies to lost load, and is set by accept_lost in the job file.
 	Accepted bool `json:"accepted,omitempty" jsonschema:"the run passes although it is crossed: the job accepts it"`
 	// Undecided implies Crossed, so a program that does not know this field does not report a pass.
 	Undecided bool   `json:"undecided,omitempty" jsonschema:"crossed, but perhaps not by the target; no verdict"`
@@ -43,7 +43,7 @@ func (t *Threshold) Finding() string {
 	return text
 }
 
-// IsMinor reports whether the threshold is a built-in limit with its default. Views leave it out while it holds.
+// IsMinor reports whether the threshold is a built-in limit at its default value. Views leave it out while it holds.
 func (t *Threshold) IsMinor() bool { return t.Default && !t.isDefaultCondition() }
 
 // isDefaultCondition reports whether the threshold is the default on errors. Built-in limits have no operator.
@@ -91,7 +91,7 @@ func (r *Range) Top() float64 {
 	return *r.High
 }
 
-// With returns the smallest range that contains r and o. It is nil if one of them is.
+// With returns the smallest range that contains r and o. It returns nil if r or o is nil.
 func (r *Range) With(o *Range) *Range {
 	if r == nil || o == nil {
 		return nil

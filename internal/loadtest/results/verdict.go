@@ -71,7 +71,8 @@ func (d *Document) Queued() time.Duration {
 // Errors returns how many requests have failed or got no response.
 func (d *Document) Errors() uint64 { return d.Failed + d.Unknown }
 
-// Ended returns how many requests have an outcome. The shares of all outcomes, and the error rate, are of this number.
+// Ended returns how many requests have an outcome. It is the denominator of the error rate and of the share of each
+// outcome.
 func (d *Document) Ended() uint64 { return d.OK + d.Errors() }
 
 // Started returns how many iterations have begun.
@@ -98,7 +99,7 @@ type Headline struct {
 	Planned, Requests uint64 // Planned is 0 if it is not known
 	Errors, Ended     uint64
 	P50, P99          *float64 // milliseconds; nil if nothing was measured
-	WarmingUp         bool     // all requests so far are of the warm-up
+	WarmingUp         bool     // all requests so far belong to the warm-up
 }
 
 // Headline returns the job's row in a list.

@@ -4,9 +4,9 @@
 //	Engine   wraps a load engine, whose requests become rows
 //	Close    ends the table
 //
-// No row is dropped, and the load does not wait for the table's output: rows that it cannot take yet wait in memory,
-// and then in a temporary file. Only if that file cannot be written either do requests wait, which shows as their
-// delay.
+// No row is dropped, and the load does not wait for the table's output: rows that the output cannot take yet wait in
+// memory, and then in a temporary file. Only if that file cannot be written either do requests wait, which shows as
+// their delay.
 //
 //simvet:outside it writes files while real requests are sent
 package samples
@@ -42,7 +42,7 @@ type Table struct {
 	written chan error
 
 	mu     sync.Mutex
-	block  []byte // the one that is being filled
+	block  []byte // the block that is being filled
 	closed bool
 }
 
@@ -87,7 +87,7 @@ func (t *Table) Close() error {
 	return errors.Join(first, <-t.written)
 }
 
-// Engine returns an engine that does the same as another one, and adds a row for each request.
+// Engine wraps a load engine, so that each of its requests adds a row to the table.
 func (t *Table) Engine(of load.Engine) load.Engine { return engine{t, of} }
 
 type engine struct {

@@ -21,14 +21,14 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// machine is the part of an Env that is needed.
+// machine is an Env with only the methods that the table needs.
 type machine struct{ core.Env }
 
 func (machine) Now() core.Instant { return core.Instant(time.Hour) }
 
 func (machine) Wall() time.Time { return time.Date(2026, 5, 4, 10, 0, 0, 0, time.UTC) }
 
-// sending is an engine that has sent some requests.
+// sending is an engine that calls a function to record some requests.
 type sending func(to load.Recorder)
 
 func (s sending) Run(_ context.Context, _ core.Env, _ load.Assignment, to load.Recorder) error {
@@ -54,11 +54,11 @@ func TestEachRequestIsARow(t *testing.T) {
 	a.Target.Iteration = &load.Iteration{Steps: []load.Step{{Name: "é"}}}
 	steps := sending(func(to load.Recorder) {
 		to.(load.StepRecorder).Step("é", load.Sample{Planned: at, Sent: at, End: at, Status: 200})
-		to.Done(sample) // the iteration is no request
+		to.Done(sample) // an iteration gets no row of its own
 	})
 	require.NoError(t, table.Engine(steps).Run(t.Context(), machine{}, a, &tally))
 	require.NoError(t, table.Close())
-	_ = table.Engine(send).Run(t.Context(), machine{}, a, &tally) // too late, and no panic
+	_ = table.Engine(send).Run(t.Context(), machine{}, a, &tally) // must not panic after Close
 
 	text, marked := strings.CutPrefix(out.String(), "\ufeff")
 	require.True(t, marked)

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// Live views ask every second. Only what has changed is computed then, and nothing that has changed is missed.
+// Live views ask for the series every second. Each call must recompute all points that have changed, and no others.
 func TestPointsAreComputedAgainWhereTheyHaveChanged(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(80), Duration: 2 * time.Second}
 	places := []place{{"a", "login", ""}, {"a", "buy", ""}, {"b", "login", ""}, {"b", "buy", ""}}
@@ -33,7 +33,7 @@ func TestPointsAreComputedAgainWhereTheyHaveChanged(t *testing.T) {
 				newest++
 			}
 			k := max(-5, newest-random.IntN(1+random.IntN(300)))
-			revision := random.Uint32N(4) // has all parts of the earlier ones
+			revision := random.Uint32N(4) // each revision has all parts of the earlier revisions
 			r.take(windowOf(int64(k), revision, 1+random.IntN(3), places[:revision+1]...))
 			if random.IntN(3) > 0 {
 				continue

@@ -7,8 +7,8 @@
 //	recorder.Measured()   what was counted after the warm-up, with whole distributions
 //
 // A request belongs to the second in which it ended. A point covers one second at first. When a job has more than
-// MaxPoints of them, two neighbours become one, so a day takes as much memory as ten minutes. The newest points can
-// still change: workers report late, and a window that is revised replaces its older value.
+// MaxPoints points, adjacent points are merged in pairs, so a day takes as much memory as ten minutes. The newest
+// points can still change: workers report late, and a window that is revised replaces its older value.
 //
 // What a gate counted without a window is in the job's result only.
 //

@@ -17,7 +17,7 @@ const (
 // normal is the 97.5 % quantile of the normal distribution.
 const normal = 1.959964
 
-// Interval returns a 95 % confidence interval for a quantile. ok is false if there is too little data for one.
+// Interval returns a 95 % confidence interval for a quantile. ok is false if there is too little data.
 //
 // It first computes an interval for the share of requests that are slower than the quantile, from how that share varies
 // over time. The distribution of response times then maps both bounds to durations (Woodruff, JASA 1952).
@@ -126,16 +126,17 @@ func intervalOf(all *stats.Sketch, batches []stats.Sketch, q float64) (low, high
 	return low, high, true
 }
 
-// Part is a part of a job's time: how many of its requests have a property.
+// Part is an interval of a job's time, with its number of requests. Hits is how many of them have some property, such
+// as being slow.
 type Part struct{ Hits, Requests float64 }
 
 // Independent returns the effective sample size for the share of hits in consecutive parts: the number of independent
 // requests that would estimate the share as precisely. known is false if there are fewer than five parts.
 //
-// A target that is slow or fails for a while affects many requests, so they are no independent samples. Therefore the
-// job is divided into ten batches, and into five, of consecutive parts: how much the share varies among them shows how
-// uncertain it is. If the bad times are about as long as a batch, neighbouring batches are alike, and the five longer
-// ones vary more. The result is for use with the normal distribution.
+// A target that is slow or fails for a while affects many requests, so they are not independent samples. Therefore
+// consecutive parts are merged into ten batches, and also into five: how much the share varies among the batches shows
+// how uncertain it is. If the bad times are about as long as one of the ten batches, neighbouring batches are alike,
+// and the five longer batches vary more. The result is for use with the normal distribution.
 func Independent(parts []Part) (n float64, known bool) {
 	hits := 0.0
 	for _, p := range parts {
@@ -161,7 +162,8 @@ func Independent(parts []Part) (n float64, known bool) {
 	return min(n, certain), known // at most n, although batches may agree by chance
 }
 
-// inBatches merges neighbouring parts into count batches, or fewer if there are not enough, without empty ones.
+// inBatches merges neighbouring parts into count batches, or fewer if there are not enough parts. It omits empty
+// batches.
 func inBatches(parts []Part, count int) (out []Part) {
 	for i := range count {
 		var batch Part

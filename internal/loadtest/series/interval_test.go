@@ -33,7 +33,8 @@ func simulated(random *rand.Rand, seconds int, slow float64) []stats.Sketch {
 	return points
 }
 
-// An interval contains the true quantile about as often as it says, also when slow requests come together.
+// An interval contains the true quantile about as often as its confidence level says, even if slow requests come in
+// bursts.
 func TestIntervalsContainTheQuantileOftenEnough(t *testing.T) {
 	for _, c := range []struct {
 		slow      float64
@@ -76,14 +77,14 @@ func TestIntervalsContainTheQuantileOftenEnough(t *testing.T) {
 	}
 }
 
-// A result must not be so careful that it says nothing.
+// An interval must not be so wide that it is useless.
 func TestIntervalsOfASteadyTargetAreNarrow(t *testing.T) {
 	low, high, ok := interval(batches(simulated(rand.New(rand.NewPCG(1, 2)), 60, 0)), 0.95)
 	require.True(t, ok)
 	require.Less(t, high, low*3/2)
 }
 
-func TestThereIsNoIntervalFromTooLittle(t *testing.T) {
+func TestTooLittleDataGivesNoInterval(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	points := simulated(random, 60, 0)
 	_, _, ok := interval(batches(points[:4]), 0.5)
@@ -98,7 +99,7 @@ func TestThereIsNoIntervalFromTooLittle(t *testing.T) {
 	require.False(t, ok)
 }
 
-func TestTheIntervalsOfAWorkflowCostNothingForTheOthers(t *testing.T) {
+func TestTheCostOfAnIntervalDoesNotGrowWithOtherWorkflows(t *testing.T) {
 	measure := func(workflows int) (allocations float64, high time.Duration) {
 		var parts []place
 		for i := range workflows {

@@ -15,7 +15,7 @@ type Measured struct {
 	Partial bool
 
 	places tallies
-	parts  map[place]*Sum // what Of has returned
+	parts  map[place]*Sum // caches the results of Of
 }
 
 // Sum is what was measured of the requests in a part of a job.
@@ -134,8 +134,8 @@ func (t tallies) addWindow(w *stats.Window) {
 	}
 }
 
-// divide adds the parts of a window to the tallies of the warm-up, which may be nil, or to those after it. A part with
-// merged entries may have requests of much earlier windows, so it counts as warm-up: then mixed is true.
+// divide adds each part of a window to warming, which may be nil, if it belongs to the warm-up, and otherwise to after.
+// A part with merged entries may have requests of much earlier windows, so it counts as warm-up: then mixed is true.
 func (r *Recorder) divide(w *stats.Window, warming, after tallies) (mixed bool) {
 	isAfter := r.since(w.K) >= r.config.WarmUp || r.config.WarmUp == 0
 	for i := range w.Parts {

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// plansOf returns the plan of each workflow, and the part that each datacenter has of it: a gate splits it equally.
+// plansOf returns the plan of each workflow, and each datacenter's share of that plan. A gate splits a plan equally.
 func plansOf(config Config) map[place]load.Plan {
 	plans := map[place]load.Plan{}
 	weights := make([]uint32, len(config.Datacenters))
@@ -32,7 +32,7 @@ func plansOf(config Config) map[place]load.Plan {
 	return plans
 }
 
-// change gives the plans all changes of the job so far.
+// change applies all load changes of the job so far to the plans.
 func (r *Recorder) change(all []protocol.WorkflowChange) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -106,7 +106,7 @@ func (r *Recorder) loadStart() time.Duration {
 	return start
 }
 
-// planned returns how many requests are due in a step at a place, or nil if that is not known, as for iterations.
+// planned returns how many requests are due in a time step at a place, or nil if that is not known, as for iterations.
 func (r *Recorder) planned(at place, step int) *uint64 {
 	sum, known := uint64(0), false
 	for of, plan := range r.plans {

@@ -22,14 +22,14 @@ type Config struct {
 	Datacenters []string             // over which the plans are split, in the job's order
 	WarmUp      time.Duration        // from the first window on; Measured leaves it out
 	Later       []string             // workflows that start after others have ended
-	After       map[string][]string  // by workflow: those others; nil if only Later is known
+	After       map[string][]string  // by workflow: the workflows that it waits for; nil if only Later is known
 	Steps       map[string][]Step    // by workflow, except for functions; a single request is a step without a name
 }
 
 // Step is a step of a workflow's plan. Ledgers store it as JSON.
 type Step struct {
 	Name  string        `json:"name,omitempty"`
-	Pause time.Duration `json:"pause,omitempty"` // after its response, on average
+	Pause time.Duration `json:"pause,omitempty"` // mean pause after the step's response
 }
 
 // Recorder records one job. Its methods are safe for concurrent use.
@@ -44,7 +44,7 @@ type Recorder struct {
 	table   *table              // nil before the first window
 	started map[string]int64    // by workflow: its first window
 	last    map[string]int64    // by workflow: its last window
-	sending map[string]int64    // by workflow: the last window in which it has sent, if its workers tell
+	sending map[string]int64    // by workflow: the last window with sends, if its workers report sends
 	iterate map[string]bool     // workflows whose arrivals are iterations
 	steps   map[place]activity  // by workflow and step
 	delays  delays              // by workflow: how far into its first window its load started
@@ -53,21 +53,21 @@ type Recorder struct {
 	completed  bool     // the job has sent all of its load
 	whole      []string // see wholeWorkflows
 	stopped    delays   // see stoppedAfter; nil until the job has ended
-	hasAllEnds bool     // last has the last window of each workflow, also if only its counts are left
+	hasAllEnds bool     // last is known for each workflow, even if only a window's counts are left
 
-	rules   []measured.Applied // of the result: how much of each workflow is warm-up
-	rulesOf time.Duration      // the job's warm-up that the rules divide
+	rules   []measured.Applied // from the result: how much of each workflow is warm-up
+	rulesOf time.Duration      // the job's warm-up, from which the gate has derived rules
 
 	recent       []stats.Window // the newest revision of each window that is not in the table yet, ascending
 	parts        int            // total number of parts in recent
-	storedBefore int64          // every window before this one is in the table
+	storedBefore int64          // every window before this index is in the table
 
 	warming, measured tallies // sums of the table's windows during the warm-up, and after it
 	mixed             bool    // see divide
 
 	points  map[place][]Point // as the last call of Series returned them
 	width   int64             // the table's width at that call
-	changed int64             // no window before this one has changed since that call
+	changed int64             // no window before this index has changed since that call
 }
 
 // Bounds of the recent windows. A gate changes a window for 5 s by default; a part takes about 2 KB.
@@ -107,7 +107,7 @@ func (r *Recorder) Callbacks() client.Callbacks {
 	}
 }
 
-// takeWindowSize takes the length of the windows from the job's record, which the gate pushes before any of them.
+// takeWindowSize takes the length of the windows from the job's record, which the gate pushes before the first window.
 func (r *Recorder) takeWindowSize(record *incident.Record) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -195,7 +195,7 @@ func (r *Recorder) take(w stats.Window) {
 		r.parts += len(w.Parts)
 	}
 	for len(r.recent) > maxRecentWindows || len(r.recent) > 1 && r.parts > maxRecentParts {
-		r.updateDelays() // the window may be the first of a workflow
+		r.updateDelays() // this may be the first window of a workflow
 		r.store(&r.recent[0])
 		r.storedBefore = r.recent[0].K + 1
 		r.parts -= len(r.recent[0].Parts)
@@ -245,8 +245,9 @@ func (r *Recorder) failures(causes stats.Causes) {
 	}
 }
 
-// Series returns the points so far, or nil if there are none. The caller must not change them. It computes those only
-// that have changed since the last call: live views call it every second, in the process that sends the load.
+// Series returns the points so far, or nil if there are none. The caller must not change them. It computes only the
+// points that have changed since the last call, because live views call it every second, in the process that sends the
+// load.
 func (r *Recorder) Series() *Series {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -300,8 +301,8 @@ func (r *Recorder) Series() *Series {
 	return s
 }
 
-// setSent sets Sent in all points, unless fewer requests were sent than have ended: then the windows are from
-// a ledger of an early release, which lacks when requests were sent.
+// setSent sets Sent in all points, unless fewer requests were sent than have ended. In that case the windows come from
+// the ledger of an early release, which did not record when requests were sent.
 func (s *Series) setSent() {
 	sent, ended := uint64(0), uint64(0)
 	for i := range s.Points {
@@ -318,7 +319,7 @@ func (s *Series) setSent() {
 	}
 }
 
-// newer returns the recent windows from a step on, as a table with the same steps.
+// newer returns the recent windows from a time step on, as a table with the same time steps as r.table.
 func (r *Recorder) newer(from int) *table {
 	t := r.table.emptyCopy()
 	for i := range r.recent {

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Series is the course of a job. All its lists of points have the same length and cover the same times: point i
-// begins i steps after Start.
+// Series is the time series of a job. All its lists of points have the same length and cover the same times: point i
+// begins i time steps after Start.
 type Series struct {
 	Start       time.Time `json:"start" jsonschema:"begin of the first point, by the job's clock"`
 	StepMS      float64   `json:"step_ms" jsonschema:"length of a point"`
@@ -21,17 +21,17 @@ type Series struct {
 	Steps       []Line    `json:"steps,omitempty" jsonschema:"of workflows with steps, the first 64"`
 }
 
-// Line is the course of one workflow, of one of its steps, or of one datacenter.
+// Line is the time series of one workflow, of one of its steps, or of one datacenter.
 type Line struct {
 	Workflow string  `json:"workflow,omitempty" jsonschema:"of a step"`
 	Name     string  `json:"name"`
 	Points   []Point `json:"points"`
 }
 
-// Point has the requests of one step. Its times are nil if nothing was measured.
+// Point has the requests of one time step. Its times are nil if nothing was measured.
 type Point struct {
 	Planned *uint64 `json:"planned,omitempty" jsonschema:"due in this step; missing if that is not known"`
-	// Sent is nil if a stored job lacks when its requests were sent.
+	// Sent is nil for a stored job that did not record when its requests were sent.
 	Sent        *uint64 `json:"sent" jsonschema:"sent in this step, whenever they ended"`
 	Answered    uint64  `json:"answered,omitempty" jsonschema:"ended in this step with a response"`
 	OK          uint64  `json:"ok" jsonschema:"ended in this step, as all below"`
@@ -61,7 +61,7 @@ type Point struct {
 	started uint64 // Sent, if it is known
 }
 
-// Phase is one of the phases of the requests in one step. See stats.PhaseTimes.
+// Phase is one of the phases of the requests in one time step. See stats.PhaseTimes.
 type Phase struct {
 	Count uint64   `json:"count" jsonschema:"requests that had it"`
 	P50   *float64 `json:"p50_ms"`
@@ -79,18 +79,18 @@ func (p *Point) SentOrEnded() uint64 {
 	return *p.Sent
 }
 
-// Bad returns how many requests failed or had no answer.
+// Bad returns how many requests failed or had no response.
 func (p *Point) Bad() uint64 { return p.Failed + p.Unknown }
 
-// KnowsSent reports whether Sent is what was sent in a step. The files of early releases have what ended in it
-// instead, or nothing.
+// KnowsSent reports whether Sent counts the requests that were sent in a time step. In the files of early releases,
+// Sent counts the requests that ended in the time step instead, or is missing.
 func (s *Series) KnowsSent() bool {
 	return !slices.ContainsFunc(s.Points, func(p Point) bool {
 		return p.Sent == nil || p.OK > 0 && p.Answered == 0
 	})
 }
 
-// lines returns all lines of points, first that of the whole job.
+// lines returns all lines of points, beginning with the line of the whole job.
 func (s *Series) lines() []Line {
 	return slices.Concat([]Line{{Points: s.Points}}, s.Workflows, s.Datacenters, s.Steps)
 }

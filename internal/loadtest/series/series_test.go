@@ -77,7 +77,7 @@ func TestPointsOfAJob(t *testing.T) {
 	require.EqualValues(t, 40, *s.Datacenters[1].Points[0].Planned, "half of the plan")
 }
 
-// A day of windows has the same counts in bounded memory.
+// A day of windows takes bounded memory, and loses no counts.
 func TestALongJobKeepsItsCounts(t *testing.T) {
 	r := New(Config{Window: time.Second})
 	feed := r.Callbacks()
@@ -96,7 +96,7 @@ func TestALongJobKeepsItsCounts(t *testing.T) {
 	require.EqualValues(t, day, measured.Measures.Latency.Count())
 }
 
-// Windows begin at round times. Load that starts in the middle of one has the planned rate from its start.
+// Windows begin at round times. Load that starts in the middle of a window has the planned rate from its start.
 func TestLoadStartsWithinAWindow(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(80), Duration: 2 * time.Second}
 	r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}, Datacenters: []string{"dc-a", "dc-b"}})
@@ -117,7 +117,7 @@ func TestLoadStartsWithinAWindow(t *testing.T) {
 }
 
 // Only the first windows show when load started. They are not kept in a long job.
-func TestALongJobNeedsNoViewerForItsPlan(t *testing.T) {
+func TestALongJobKeepsItsPlannedRateWithoutAViewer(t *testing.T) {
 	const last = 400
 	plans := map[string]load.Plan{"login": {Rate: load.PerSecond(80), Duration: last * size}}
 	var all []*Series
@@ -173,7 +173,7 @@ func TestCountsOfDroppedPushesAreKept(t *testing.T) {
 
 func TestWarmUpIsNotMeasured(t *testing.T) {
 	r := New(Config{Window: size, WarmUp: time.Second})
-	for k := range int64(400) { // more than are recent
+	for k := range int64(400) { // more than the recorder keeps as recent windows
 		r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 1, two...)})
 	}
 	measured := r.Measured()
@@ -257,8 +257,8 @@ func TestOneCauseMayHaveTwoOutcomes(t *testing.T) {
 	require.Equal(t, map[string]uint64{"closed": 5}, r.Series().Points[0].Errors)
 }
 
-// A target that answers half of 40 requests a second, and the rest later.
-func TestWhatIsSentAndWhatIsAnsweredAreTwoCurves(t *testing.T) {
+// The target responds to half of 40 requests a second at once, and to the rest later.
+func TestRequestsAndResponsesAreSeparateTimeSeries(t *testing.T) {
 	r := New(Config{Window: time.Second, Plans: map[string]load.Plan{
 		"login": {Rate: load.PerSecond(40), Duration: 2 * time.Second},
 	}})
@@ -303,7 +303,7 @@ func TestWorkflowsThatWaitForEachOtherAreNotOnTime(t *testing.T) {
 	}
 }
 
-// Load begins within a window, so that a second of it has five of 250 ms.
+// Load begins within a window, so one second of load touches five windows of 250 ms.
 func TestStepsOfUsersMakeTheLoadLongerOnlyIfTheyContinue(t *testing.T) {
 	plan := load.WithUsers(load.Stage{From: 3, To: 3, For: time.Second})
 	for last, want := range map[int64]time.Duration{4: time.Second, 12: 3 * time.Second} {
@@ -347,7 +347,7 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 	}
 }
 
-// The windows end after a second, because the later ones are missing or would be empty.
+// The windows end after a second, because the later windows are missing or would be empty.
 func TestTheSpanOfAnUnfinishedJobOutlastsItsWindows(t *testing.T) {
 	open := load.Plan{Rate: load.PerSecond(40), Duration: 2 * time.Second}
 	users := load.WithUsers(load.Stage{From: 3, To: 3, For: 2 * time.Second})
@@ -381,7 +381,7 @@ func TestTheStartOfTheLoadIsFoundAlthoughTheTargetIsSlow(t *testing.T) {
 	require.InDelta(t, 40, r.Rate(), 1e-9)
 }
 
-// The load begins in the middle of a window, and so has five of them.
+// The load begins in the middle of a window, and so touches five windows.
 func TestAHealthyTargetAnswersAllThatIsDue(t *testing.T) {
 	for _, plan := range []load.Plan{
 		{Rate: load.PerSecond(40), Duration: time.Second},

@@ -10,24 +10,25 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// startTolerance is how much later than others a workflow may start and still be on time: managers and workers take a
-// moment.
+// startTolerance is how much later than planned a workflow may start and still be on time, since managers and workers
+// need a moment to start it.
 const startTolerance = time.Second
 
-// Span is for how long the load of some workflows was due after the warm-up, which is the duration of its rate.
+// Span is how long the load of some workflows was due after the warm-up. It is the denominator of their rate.
 //
-// It comes from the plans: a workflow is due from its first to its last stage with load, and starts when those before
-// it have ended. Times in which none of the workflows is due do not count.
+// It comes from the plans: a workflow is due from its first to its last stage with load, and starts when the workflows
+// that it waits for have ended. Times in which none of the workflows is due do not count.
 type Span struct {
 	Length time.Duration
 	// Late is the part of Length that late starts have added, as when workflows have waited for each other's cores.
 	Late time.Duration
-	// ByWindows is set if a plan does not tell its duration, which then comes from the windows. Users send until their
-	// last iterations end.
+	// ByWindows is set if the duration comes from the windows, because a plan does not determine it. That is so for
+	// users, who send until their last iterations end.
 	ByWindows bool
 }
 
-// Workflows returns the workflows that have started and have a step, or all of them if no plan or window has it.
+// Workflows returns the started workflows that have the given step. If no plan or window has that step, it returns all
+// started workflows.
 func (r *Recorder) Workflows(step string) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -50,8 +51,8 @@ func (r *Recorder) workflows(step string) []string {
 func (r *Recorder) Span(workflows []string, warmUp time.Duration) Span {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// A function may spread its requests in any way, so the plan does not tell which of them follow the warm-up.
-	// Criteria without After do not tell steps from functions.
+	// A Go function may spread its requests in any way, so the plan does not tell which of them follow the warm-up. If
+	// the job's stored criteria lack After, workflows with steps cannot be distinguished from functions.
 	hasTail := func(name string) bool {
 		isFunction := r.config.Steps[name] == nil
 		return r.iterate[name] && (r.config.Plans[name].Closed || isFunction && (warmUp > 0 || r.config.After == nil))
@@ -105,15 +106,15 @@ func (r *Recorder) span(workflows []string, warmUp time.Duration, hasTail func(w
 	return Span{Length: length}
 }
 
-// period is empty unless to is later than from.
+// period is a time interval. It is empty unless to is later than from.
 type period struct{ from, to time.Duration }
 
 func (p period) after(start time.Duration) period { return period{p.from + start, p.to + start} }
 
-// union returns for how long any of the periods lasts.
+// union returns the total time that is covered by at least one of the periods.
 func union(all []period) (sum time.Duration) {
 	slices.SortFunc(all, func(a, b period) int { return cmp.Compare(a.from, b.from) })
-	var counted time.Duration // until this time
+	var counted time.Duration // sum covers all periods up to this time
 	for _, p := range all {
 		sum, counted = sum+max(p.to-max(p.from, counted), 0), max(counted, p.to)
 	}
@@ -145,7 +146,7 @@ func (r *Recorder) due(workflow string, tail bool) period {
 	return p
 }
 
-// plannedStart returns when a workflow starts if none waits for the cluster. known has the results so far.
+// plannedStart returns when a workflow starts if no workflow waits for the cluster. known caches the results so far.
 func (r *Recorder) plannedStart(workflow string, known map[string]time.Duration) time.Duration {
 	start, isKnown := known[workflow]
 	if isKnown {
@@ -165,8 +166,8 @@ func (r *Recorder) plannedStart(workflow string, known map[string]time.Duration)
 	return start
 }
 
-// warmUpOf returns how much of a workflow's plan belongs to the job's warm-up. Without the gate's rule, that is what
-// the windows of the warm-up have.
+// warmUpOf returns how much of a workflow's plan belongs to the job's warm-up. If the gate has not reported that, it is
+// derived from the windows of the warm-up.
 func (r *Recorder) warmUpOf(workflow string, warmUp time.Duration) time.Duration {
 	i := slices.IndexFunc(r.rules, func(a measured.Applied) bool { return a.Workflow == workflow })
 	if i >= 0 && warmUp == r.rulesOf {
@@ -177,13 +178,13 @@ func (r *Recorder) warmUpOf(workflow string, warmUp time.Duration) time.Duration
 }
 
 // Rate returns how many requests a second were sent in the windows so far. While a job runs, its totals are newer than
-// these, and belong to a longer time.
+// the windows, and cover a longer time.
 func (r *Recorder) Rate() float64 {
 	return r.perSecond(func(c *cell) uint64 { return max(c.counts.Started, c.counts.Sent()) })
 }
 
-// Throughput returns how many requests a second were answered while load was due. A target that is too slow for the
-// load answers the rest later.
+// Throughput returns how many requests a second got a response while load was due. A target that is too slow for the
+// load responds to the rest later.
 func (r *Recorder) Throughput() float64 { return r.perSecond((*cell).responses) }
 
 // perSecond returns a count of the requests while load was due, per second.

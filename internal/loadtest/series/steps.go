@@ -26,7 +26,7 @@ func (r *Recorder) noteSteps(k int64, p *stats.Part) {
 	}
 }
 
-// uncountSteps takes back the sends that noteSteps has counted for a window, of which another revision counts.
+// uncountSteps subtracts the sends that noteSteps has counted for a window, when another revision replaces the window.
 func (r *Recorder) uncountSteps(w *stats.Window) {
 	for i := range w.Parts {
 		p := &w.Parts[i]
@@ -43,7 +43,8 @@ func (r *Recorder) uncountSteps(w *stats.Window) {
 func (r *Recorder) Steps(workflow string) []Step { return r.config.Steps[workflow] }
 
 // Carried returns how many requests of some steps of a workflow belong to iterations that have begun in the warm-up.
-// They are measured, but they are no load of the Span. steps has the measured requests of all steps.
+// These requests are measured, but are not part of the load that was due in the Span. steps has the measured requests
+// of all steps.
 //
 // A step is due later than its iteration by the pauses and the response times before it, so it is measured for that
 // much longer.
@@ -70,7 +71,8 @@ func (r *Recorder) Carried(
 	return n
 }
 
-// IsPooled reports whether a step seems to be counted under stats.OtherSteps: the workflow has that, but not the step.
+// IsPooled reports whether a step seems to be counted under stats.OtherSteps: the workflow has an entry for
+// stats.OtherSteps, but no entry for the step.
 func (r *Recorder) IsPooled(workflow, step string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -61,7 +61,8 @@ func TestTheSpanComesFromThePlans(t *testing.T) {
 	}
 }
 
-// Two iterations begin in each of 20 s, and pay 6 s later. After a warm-up of 10 s, pay is measured for 16 s.
+// Two iterations a second begin for 20 s, and each reaches the step pay 6 s later. After a warm-up of 10 s, pay is
+// measured for 16 s.
 func TestRequestsOfTheWarmUpsIterationsAreCarried(t *testing.T) {
 	const s = time.Second
 	r := New(Config{

@@ -13,16 +13,17 @@ const (
 	maxCells  = 20_000 // points of all lines together
 )
 
-// maxSteps is how many steps of workflows have a line of their own: those that ended first.
+// maxSteps is how many steps of workflows have a line of their own. The steps whose requests end first get the lines.
 const maxSteps = 64
 
-// place names a line: a workflow, a step of one, a datacenter, or none of them for the whole job.
+// place names a line of the series: a workflow, a step of a workflow, or a datacenter. The zero value names the whole
+// job.
 type place struct{ datacenter, workflow, step string }
 
-// cell is what happened to requests in one step of the table at one place.
+// cell is what happened to requests in one time step of the table at one place.
 type cell struct {
 	counts         stats.Counts
-	iterations     uint64 // that ended
+	iterations     uint64 // number of iterations that ended
 	unconnected    uint64 // the failed requests that got no response
 	untimed        uint64 // the part of unconnected that failed at once: charts leave out their times
 	latency, delay stats.Sketch
@@ -31,8 +32,8 @@ type cell struct {
 	errors         map[string]uint64
 }
 
-// Responses returns how many requests got a response. A refused connection has failed without one. Windows have no
-// causes, so only the phases tell the two apart: each response has a transfer.
+// Responses returns how many requests got a response. A refused connection has failed without a response. Windows do
+// not record the causes of failures, so only the phases identify responses: each response has a transfer phase.
 func Responses(r *stats.Requests) uint64 {
 	if r.Measures.Phases == nil {
 		return r.Counts.Answered()
@@ -114,7 +115,7 @@ func (t *table) reach(k int64) {
 	t.steps = max(t.steps, t.step(k)+1)
 }
 
-// double makes one step of each two.
+// double merges each pair of time steps into one.
 func (t *table) double() {
 	t.width *= 2
 	t.steps = (t.steps + 1) / 2

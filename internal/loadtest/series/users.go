@@ -8,7 +8,8 @@ import (
 )
 
 // WarmUpShare returns which share of the planned time of a workflow's users lies in the job's warm-up. It is 0 if the
-// plan is not known, or if the workflow waits for others and the gate has not reported its rule.
+// plan is not known, or if the workflow waits for other workflows and the gate has not reported how much of it is
+// warm-up.
 func (r *Recorder) WarmUpShare(workflow string, warmUp time.Duration) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()

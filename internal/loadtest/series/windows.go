@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// This file places the plans among the windows. All times are since the start of the first window.
+// This file aligns the plans with the windows. All times are since the start of the first window.
 
 // loadEnd returns when the last arrival of any workflow was due. With tail, it is when the last request was sent.
 func (r *Recorder) loadEnd(tail bool) (end time.Duration) {
@@ -69,7 +69,7 @@ func (r *Recorder) stoppedAt(workflow string) (elapsed time.Duration, known bool
 	if !known || r.sending[workflow] == 0 {
 		return 0, false
 	}
-	// Requests that wait for a connection are cancelled, too. Then more was due than was sent.
+	// Requests that wait for a connection are cancelled, too. Then more requests were due than were sent.
 	if last := r.since(r.sending[workflow]) - r.since(r.started[workflow]) - r.delays[workflow]; elapsed <= last {
 		elapsed = last + r.config.Window/2
 	}
@@ -95,11 +95,11 @@ func wholeWorkflows(result *protocol.JobResult, plans map[place]load.Plan) (name
 	return names
 }
 
-// newest returns when the newest window ends, since the begin of the first.
+// newest returns when the newest window ends, since the start of the first window.
 func (r *Recorder) newest() time.Duration { return time.Duration(r.length()) * r.config.Window }
 
-// seriesEnd returns when the series ends, since the begin of the first window. Load ends at any moment of its last
-// window: with the rest of that window, the last point would show a lower rate than there was.
+// seriesEnd returns when the series ends, since the start of the first window. Load can end at any moment of its last
+// window. If the rest of that window were included, the last point would show too low a rate.
 func (r *Recorder) seriesEnd() time.Duration {
 	end := r.loadEnd(false)
 	switch rest := r.newest() - end; {
@@ -112,7 +112,8 @@ func (r *Recorder) seriesEnd() time.Duration {
 }
 
 // stoppedAfter returns for how long arrivals were due in the workflows that were stopped early. Windows cannot tell
-// that: the load ends at any moment of the last one. It is not known for users, or if arrivals are not accounted for.
+// that, because the load can end at any moment of the last window. The time is not known for users, or if arrivals are
+// not accounted for.
 func stoppedAfter(result *protocol.JobResult, plans map[place]load.Plan) delays {
 	all := delays{}
 	if result.State == protocol.JobCompleted {
@@ -128,7 +129,7 @@ func stoppedAfter(result *protocol.JobResult, plans map[place]load.Plan) delays 
 	return all
 }
 
-// since returns when a window begins, since the begin of the first.
+// since returns when window k begins, since the start of the first window.
 func (r *Recorder) since(k int64) time.Duration {
 	return time.Duration(k-r.table.first) * r.config.Window
 }
@@ -136,7 +137,8 @@ func (r *Recorder) since(k int64) time.Duration {
 // lateWorker returns for how long arrivals of a workflow were still sent after the end of its plan, because one of its
 // workers has started later than the others. That is 0 within startTolerance. A slow target delays no arrival.
 func (r *Recorder) lateWorker(workflow string) time.Duration {
-	// Iterations begin with the step that sends most, and stops first. A step that users take only once sends less.
+	// The first step of an iteration is the step that sends most, and stops first. A step that users take only once
+	// sends less.
 	last, most := r.sending[workflow], uint64(1)
 	for at, a := range r.steps {
 		if at.workflow == workflow && (a.sent > most || a.sent == most && a.last < last) {
@@ -151,8 +153,8 @@ func (r *Recorder) lateWorker(workflow string) time.Duration {
 	return 0
 }
 
-// endOf returns when the last window of a workflow ends, since the begin of the first. Windows of which only the counts
-// are left may be of any workflow, until the gate's totals tell the last window of each.
+// endOf returns when the last window of a workflow ends, since the start of the first window. Windows of which only the
+// counts are left may belong to any workflow, until the gate's totals tell the last window of each workflow.
 func (r *Recorder) endOf(workflow string) time.Duration {
 	last := r.last[workflow]
 	if !r.hasAllEnds {
@@ -161,7 +163,8 @@ func (r *Recorder) endOf(workflow string) time.Duration {
 	return min(r.since(last+1), r.newest())
 }
 
-// BeginsLate reports whether the job's load has begun before the first window, whose entries then cover several.
+// BeginsLate reports whether the job's load has begun before the first window. The entries of that window then cover
+// several windows.
 func (r *Recorder) BeginsLate(totals *measured.Totals) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -188,7 +191,7 @@ func (r *Recorder) noteMissing(result *protocol.JobResult) {
 	}
 }
 
-// WarmUpEnd returns from when on the requests of any workflow are measured.
+// WarmUpEnd returns the time from which the requests of any workflow are measured.
 func (r *Recorder) WarmUpEnd(warmUp time.Duration) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -14,9 +14,10 @@ import (
 // structure of a file is checked here first. Each page is read once, and each of its fields is validated before it is
 // used.
 //
-// A file consists of pages. The first two hold the roots of the last two transactions; the newer one whose checksum is
-// right counts. A branch has a first key and a page for each of its children, and a leaf has keys and values. The value
-// of a bucket is the number of its root page, or 0 and then a leaf. Free pages are in a list of their own.
+// A file consists of pages. The first two pages hold the roots of the last two transactions; the newest root with a
+// valid checksum counts. A branch has a first key and a page for each of its children, and a leaf has keys and values.
+// The value of a bucket is the number of its root page, or 0 followed by an inline leaf. Free pages are in a list of
+// their own.
 
 // The header of a page has its number, its kind, how many elements it has, and how many pages continue it.
 const (
@@ -197,8 +198,7 @@ func (c *checker) checkFreelist() error {
 	return nil
 }
 
-// checkTree checks the page and all below it. Its keys must be at least from, and less than to, where these are not
-// nil.
+// checkTree checks a page and all pages below it. Their keys must be in the range [from, to). A nil bound is open.
 func (c *checker) checkTree(id uint64, from, to []byte, depth int) error {
 	if depth > maxDepth {
 		return fmt.Errorf("page %d is more than %d levels deep", id, maxDepth)
@@ -293,7 +293,7 @@ func (p *page) element(i int) ([]byte, error) {
 	return p.text[at : at+elementSize], nil
 }
 
-// bytes returns what an element of the page refers to, counted from the element.
+// bytes returns the key or value that element i of the page refers to. The offset at is relative to the element.
 func (p *page) bytes(i int, at, length uint32) ([]byte, error) {
 	begin := uint64(headerSize+i*elementSize) + uint64(at)
 	if begin+uint64(length) > uint64(len(p.text)) {

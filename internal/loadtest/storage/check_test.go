@@ -53,8 +53,8 @@ func TestTheCheckAgreesWithTheLibraryOnWholeFiles(t *testing.T) {
 	}
 }
 
-// The library would not end with such a file, and take all memory.
-func TestAByteInEachPageIsDamage(t *testing.T) {
+// bbolt would loop for ever on such a file, and take all memory.
+func TestAChangedByteInEachPageIsDetected(t *testing.T) {
 	folder := varied(t, rand.New(rand.NewPCG(1, 0)))
 	path := filepath.Join(folder, FileName)
 	text, err := os.ReadFile(path)
@@ -81,7 +81,7 @@ func TestDamageIsFoundOrHarmless(t *testing.T) {
 	found, opened, size := 0, 0, os.Getpagesize()
 	for head := 2 * size; head < len(whole); head += size {
 		if native.Uint64(whole[head:]) != uint64(head/size) {
-			continue // it continues a page
+			continue // an overflow page
 		}
 		text := append([]byte(nil), whole...)
 		at := head + random.IntN(64)
@@ -92,7 +92,7 @@ func TestDamageIsFoundOrHarmless(t *testing.T) {
 		}
 		opened++
 		if opened > 20 {
-			continue // they take their time
+			continue // opening a file is slow, so only the first 20 are opened
 		}
 		require.NoError(t, os.WriteFile(path, text, 0o600))
 		f, err := OpenStopped(folder)

@@ -35,7 +35,8 @@ func change(ctx context.Context, folder, value string) error {
 	return f.Close()
 }
 
-// A process may be killed between any two writes. The next one finds a whole ledger, with all of a commit or none.
+// A process may be killed between any two writes. The next process finds an intact ledger, with all of a commit or none
+// of it.
 func TestALedgerIsWholeWhereverItsProcessIsKilled(t *testing.T) {
 	for name, program := range map[string]struct {
 		before string // the value of the records; "" if there is no ledger yet

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// copyOwner gives a new file the user and group of another one.
+// copyOwner gives the new file to the same user and group as the file from.
 func copyOwner(from, to string) error {
 	info, err := os.Stat(from)
 	if err != nil {

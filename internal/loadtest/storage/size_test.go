@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 )
 
-func TestSizeIsThatOfTheFileAsItGrows(t *testing.T) {
+func TestSizeFollowsTheFileAsItGrows(t *testing.T) {
 	folder := t.TempDir()
 	f, err := Open(folder)
 	require.NoError(t, err)

@@ -1,9 +1,9 @@
 // Package storage keeps a node's ledger in a file.
 //
 // A [File] is a bbolt database: a B+ tree whose transactions are atomic and synced, so that its process may be killed
-// at any moment. One process has the file at a time; the operating system releases it when the process ends. The file
-// does not shrink when records are deleted, but their space is used again. It holds what jobs hold, such as URLs and
-// headers with credentials, and only its owner may read it.
+// at any moment. Only one process can have the file open at a time; the operating system releases it when the process
+// ends. The file does not shrink when records are deleted, but their space is used again. It holds what jobs hold, such
+// as URLs and headers with credentials, and only its owner may read it.
 //
 //simvet:outside it writes files
 package storage
@@ -33,7 +33,7 @@ const FileName = "ledger.db"
 // be ending.
 const lockWithin = 2 * time.Second
 
-// The buckets of the file, and the key of the token in the first.
+// The buckets of the file, and the key of the token in the first bucket.
 const (
 	metaBucket    = "meta"
 	recordsBucket = "records"
@@ -84,8 +84,8 @@ func open(folder string, within time.Duration) (f *File, err error) {
 	return &File{db, path}, nil
 }
 
-// removeUnfinished removes a new file that could not be written whole because the disk is full: the next start would
-// report it as damaged. A whole one, which another process has written since, stays.
+// removeUnfinished removes a new file that could not be written completely because the disk is full: the next start
+// would report it as damaged. It keeps a complete file, which another process may have written since.
 func removeUnfinished(path string) {
 	const pages = 4 // the size of a new bbolt file
 	if info, err := os.Stat(path); err == nil && info.Size() < int64(pages*os.Getpagesize()) {

@@ -53,7 +53,7 @@ func TestAFileThatIsNoLedgerIsRefused(t *testing.T) {
 }
 
 // A gate may be killed, or find a full disk, when it is started for the first time.
-func TestAFileThatWasNeverFinishedIsNoDamage(t *testing.T) {
+func TestAnUnfinishedFileIsNotReportedAsDamaged(t *testing.T) {
 	t.Run("killed before the first record", func(t *testing.T) {
 		folder := t.TempDir()
 		db, err := bbolt.Open(filepath.Join(folder, FileName), 0o600, nil)

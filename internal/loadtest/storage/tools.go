@@ -100,8 +100,8 @@ func (f *File) Backup(to string) error {
 // maxCompactStep bounds the bytes that Compact writes in one transaction, which it holds in memory.
 const maxCompactStep = 16 << 20
 
-// Compact writes the ledger of a stopped gate anew, without the space of deleted records. The old file is replaced in
-// one step, when the new one is complete. It keeps its owner, so root may compact the ledger of another user.
+// Compact rewrites the ledger of a stopped gate without the space of deleted records. The old file is replaced
+// atomically, when the new file is complete. The file keeps its owner, so root may compact the ledger of another user.
 func Compact(folder string) (err error) {
 	defer reportDamage(filepath.Join(folder, FileName), &err)
 	f, err := Open(folder) // also locks the file: a gate cannot start meanwhile
@@ -125,7 +125,7 @@ func Compact(folder string) (err error) {
 	return errors.Join(err, f.Close())
 }
 
-// temporarySuffix names the file that replace overwrites and removes, so no user must have such a file.
+// temporarySuffix names the file that replace overwrites and removes, so it must not collide with a user's files.
 const temporarySuffix = ".windtunnel-tmp"
 
 // replace calls write to fill a temporary file, and renames that file to path when it is complete and synced.

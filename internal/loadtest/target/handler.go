@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// handler answers every request.
+// handler responds to every request.
 type handler struct {
 	requests *recorder
 	queue    queue
-	json     string       // the body of successful answers; if empty, the text of the status
+	json     string       // the body of successful responses; if empty, the text of the status
 	shop     http.Handler // if not nil, writes the responses instead
 }
 
@@ -59,7 +59,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// statusWriter notes the status of an answer.
+// statusWriter notes the status of a response.
 type statusWriter struct {
 	http.ResponseWriter
 	status int

@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// queue computes when a target responds that serves only a few requests at a time, while the others wait in FIFO order.
-// It works with planned times only, so late timers do not change the capacity: exactly the number of places, divided by
-// how long a request takes.
+// queue computes the response times of a target that serves only a few requests at a time, while further requests wait
+// in FIFO order. It works with planned times only, so late timers do not change the capacity, which is exactly the
+// number of slots divided by the service time.
 type queue struct {
 	takes time.Duration // service time of each request
 
 	mu   sync.Mutex
-	free []time.Time // when each place becomes free; empty: no limit on concurrent requests
+	free []time.Time // when each slot becomes free; empty: no limit on concurrent requests
 }
 
-// enter returns when a request that arrives at now is answered.
+// enter returns when the response is due for a request that arrives at now.
 func (q *queue) enter(now time.Time) time.Time {
 	if len(q.free) == 0 {
 		return now.Add(q.takes)

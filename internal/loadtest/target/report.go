@@ -21,8 +21,8 @@ type Report struct {
 	Answered uint64            `json:"answered"`
 	OK       uint64            `json:"ok"`
 	Failed   uint64            `json:"failed"`
-	ByStatus map[string]uint64 `json:"by_status"` // answered
-	ByPath   map[string]uint64 `json:"by_path"`   // received
+	ByStatus map[string]uint64 `json:"by_status"` // counts responses
+	ByPath   map[string]uint64 `json:"by_path"`   // counts received requests
 	First    time.Time         `json:"first,omitzero"`
 	Last     time.Time         `json:"last,omitzero"` // when the first and the last request were received
 	Complete bool              `json:"complete"`      // written at the end, with nothing in flight
@@ -35,10 +35,10 @@ const (
 	million   = 1_000_000
 )
 
-// recorder counts what the handlers receive and answer.
+// recorder counts the requests and responses of the handlers.
 type recorder struct {
 	addr string
-	fail uint64 // of a million requests
+	fail uint64 // failures per million requests
 
 	mu       sync.Mutex
 	received uint64
@@ -55,7 +55,7 @@ func newRecorder(addr string, fail float64) *recorder {
 	}
 }
 
-// receive counts a request and returns the status of its answer: 500 whenever the integer part of received * fail
+// receive counts a request and returns the status of its response: 500 whenever the integer part of received * fail
 // increases, so that failures are spread evenly.
 func (r *recorder) receive(path string) (status int) {
 	r.mu.Lock()

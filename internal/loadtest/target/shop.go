@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Bounds and habits of the shop.
+// Limits and settings of the shop.
 const (
 	products    = 100     // product ids are 1 to products
 	maxCarts    = 100_000 // beyond this number, all carts are emptied

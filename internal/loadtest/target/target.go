@@ -13,15 +13,16 @@ import (
 
 // Config configures the target.
 type Config struct {
-	Addr    string        // "host:port" to listen on; port 0 for any free one
-	Latency time.Duration // from the request to its answer: 0 to 1 m
-	// Parallel is how many requests it works on at a time, for Latency each: up to 10,000. The others wait. 0: all.
+	Addr    string        // "host:port" to listen on; port 0 for any free port
+	Latency time.Duration // from the request to its response: 0 to 1 m
+	// Parallel is how many requests the target serves at a time, for Latency each: up to 10,000, or 0 for no limit.
+	// Further requests wait.
 	Parallel int
-	// Fail is the share of requests that are answered with 500: 0 to 1, exact to a millionth. They are spread
-	// evenly, so that n requests have n * Fail failures, rounded down.
+	// Fail is the share of requests that get the status 500: 0 to 1, exact to a millionth. They are spread evenly, so
+	// that n requests have n * Fail failures, rounded down.
 	Fail   float64
-	JSON   string        // the body of every successful answer; if empty, the text of the status
-	Shop   bool          // answer as a small shop with a login and carts, instead
+	JSON   string        // the body of every successful response; if empty, the text of the status
+	Shop   bool          // respond as a small shop with a login and carts, instead
 	Report string        // file to which the report is written while the target runs; may be empty
 	Every  time.Duration // how often the report is replaced: 10 ms to 1 m; 0: 1 s
 	Drain  time.Duration // how long to wait for requests in flight at the end: up to 1 m; 0: 5 s
@@ -53,8 +54,8 @@ func (c Config) validate() error {
 	return nil
 }
 
-// Run serves until ctx ends, and returns the last report. Errors are a value out of bounds, an address on which it
-// cannot listen, or ErrReport: then the returned report is in no file.
+// Run serves until ctx ends, and returns the last report. It fails if a value is out of bounds, or if it cannot listen
+// on the address. An error that matches ErrReport means that the returned report could not be written to its file.
 func Run(ctx context.Context, config Config) (Report, error) {
 	if err := config.validate(); err != nil {
 		return Report{}, err
@@ -86,7 +87,7 @@ func Run(ctx context.Context, config Config) (Report, error) {
 		ConnState:         opened.watch,
 		Handler:           answers,
 		ReadHeaderTimeout: 10 * time.Second,
-		ErrorLog:          log.New(io.Discard, "", 0), // closed connections are no errors of the target
+		ErrorLog:          log.New(io.Discard, "", 0), // closed connections are not errors of the target
 	}
 	server.RegisterOnShutdown(opened.close)
 	served := make(chan error, 1)
@@ -94,7 +95,7 @@ func Run(ctx context.Context, config Config) (Report, error) {
 	if config.Ready != nil {
 		config.Ready(requests.addr)
 	}
-	// A report that cannot be written now may be writable later: only the last one must succeed.
+	// A report that cannot be written now may be writable later: only the last write must succeed.
 	failed := watch(ctx, served, config.Every, func() { _ = write(config.Report, requests.report(false)) })
 	last := requests.report(shutdown(server, config.Drain))
 	if err := write(config.Report, last); failed == nil {

@@ -74,12 +74,12 @@ func get(t *testing.T, c *http.Client, url string) (status int) {
 }
 
 // Clients open connections in advance and may never use them: the shutdown does not wait for these.
-func TestEndDoesNotWaitForConnectionsThatAskedNothing(t *testing.T) {
+func TestShutdownDoesNotWaitForUnusedConnections(t *testing.T) {
 	url, stop := start(t, Config{Drain: 4 * time.Second}) // net/http itself waits longer for such a connection
 	conn, err := net.Dial("tcp", strings.TrimPrefix(url, "http://"))
 	require.NoError(t, err)
 	defer conn.Close()
-	require.Equal(t, 200, get(t, shooter(t), url)) // accepted later, so the server knows both
+	require.Equal(t, 200, get(t, shooter(t), url)) // accepted later, so the server knows both connections
 	require.True(t, stop().Complete)
 }
 
@@ -219,7 +219,7 @@ func TestShareOfFailuresIsSpreadEvenly(t *testing.T) {
 	}
 }
 
-func TestGoodAnswersAreTheJSONThatIsAsked(t *testing.T) {
+func TestSuccessfulResponsesHaveTheConfiguredJSON(t *testing.T) {
 	url, stop := start(t, Config{JSON: `{"token": "t"}`, Fail: 0.5})
 	client := shooter(t)
 	for _, want := range []string{

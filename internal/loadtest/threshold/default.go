@@ -8,8 +8,8 @@ import (
 // DefaultErrors is the condition of a job that states no threshold on errors.
 const DefaultErrors = "error_rate < 1%"
 
-// WithDefault returns the set with DefaultErrors as its first condition. That is about the requests of the workflows
-// whose errors no stated threshold limits, in any datacenter. If there are none, the set is unchanged.
+// WithDefault returns the set with DefaultErrors as its first condition. That condition covers the workflows whose
+// errors no stated threshold limits, in any datacenter. If there are no such workflows, the set is unchanged.
 func (s Set) WithDefault(workflows []string) Set {
 	if s.Stated["failed"] {
 		return s

@@ -29,17 +29,17 @@ type Gap struct {
 	Outcomes   float64 // further requests that may have ended in any way
 
 	Times   float64       // further response times
-	Slowest float64       // the longest that one of them can be, in nanoseconds
+	Slowest float64       // the longest that one of those times can be, in nanoseconds
 	AtLeast *stats.Sketch // further response times of which a lower bound is known; may be nil
 
 	Touched   float64       // measured response times that the load generator may have lengthened
-	Inflation time.Duration // by how much each
+	Inflation time.Duration // by how much each of those times may be too long
 	Excused   float64       // measured errors that the load generator may have caused
-	Quick     float64       // measured times that may be of quick failures, and so no response times
+	Quick     float64       // measured times that may belong to quick failures, and so not be response times
 
 	Shorter, Longer time.Duration // by how much the span may differ
 	Punctual        bool          // Known.OnTime may be too low
-	Untimed         bool          // nothing tells for how long the load was due
+	Untimed         bool          // it is unknown for how long the load was due
 }
 
 // MinTimedFailure is how long a request without a response must take to have a response time: see load.Tally.
@@ -88,8 +88,8 @@ type Verdict uint8
 
 // The verdicts.
 const (
-	Holds     Verdict = iota // in the whole range
-	Crossed                  // in the whole range, or nothing was measured
+	Holds     Verdict = iota // all values of the range meet the limit
+	Crossed                  // no value of the range meets the limit, or nothing was measured
 	Undecided                // the limit lies within the range
 )
 
@@ -145,7 +145,7 @@ func (c *Condition) Range(k *Known, g Gap) Range {
 		if g.Punctual {
 			onTime = 1
 		}
-		if planned == 0 && g.Sent > 0 { // Only their reports tell what users have planned.
+		if planned == 0 && g.Sent > 0 { // In a closed model, only the workers' reports tell the plan.
 			return Range{0, 1}
 		}
 		return between(float64(sent/(planned+g.Planned)*k.OnTime), float64(min((sent+g.Sent)/planned, 1)*onTime))
@@ -162,7 +162,7 @@ func (c *Condition) Range(k *Known, g Gap) Range {
 	return Range{sent, sent + g.Sent}
 }
 
-// share returns part as a share of part and rest together. One of them may be infinite.
+// share returns part / (part + rest). Either part or rest may be infinite.
 func share(part, rest float64) float64 {
 	if math.IsInf(part, 1) {
 		return 1
@@ -170,7 +170,8 @@ func share(part, rest float64) float64 {
 	return part / (part + rest)
 }
 
-// between returns a range. If one end is of no requests at all, and so NaN, the other end is the only possible value.
+// between returns the range from low to high. If one end is NaN, because it was computed from no requests, the other
+// end is the only possible value.
 func between(low, high float64) Range {
 	switch {
 	case math.IsNaN(low):
@@ -181,8 +182,8 @@ func between(low, high float64) Range {
 	return Range{low, high}
 }
 
-// timeRange returns the range of a quantile or of the mean. For the low end, the unknown requests took no time, and for
-// the high end as long as they can have.
+// timeRange returns the range of a quantile or of the mean. The low end assumes that the unknown requests took no time,
+// and the high end that they took as long as possible.
 func (c *Condition) timeRange(times *stats.Sketch, g Gap) Range {
 	least, more, slowest := merged(times, g.AtLeast), g.Times, g.Slowest
 	n := float64(times.Count())
@@ -254,7 +255,7 @@ func lowestMean(times *stats.Sketch, g Gap) float64 {
 	if n == 0 {
 		return 0
 	}
-	// The load generator has added most if it has touched the slowest requests.
+	// The load generator has added the most time if it has affected the slowest requests.
 	added, untouched := 0.0, max(n-g.Touched, 0)
 	for d, count := range times.Bins() {
 		touched := max(float64(count)-untouched, 0)

@@ -13,7 +13,7 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// hiding is how much of a request is hidden from the judge.
+// hiding is how much of a request is hidden from Condition.Range.
 type hiding uint8
 
 const (
@@ -45,7 +45,7 @@ func drawRequest(t *rapid.T) request {
 		hidden: hiding(rapid.IntRange(0, int(hidings)-1).Draw(t, "hidden")), failed: rapid.Bool().Draw(t, "failed"),
 		took: time.Duration(rapid.IntRange(1, 5000).Draw(t, "took")) * time.Millisecond,
 	}
-	if r.hidden == stalled && rapid.Bool().Draw(t, "is touched") { // The others are only suspected.
+	if r.hidden == stalled && rapid.Bool().Draw(t, "is touched") { // Other stalled requests are only suspected.
 		r.stall = time.Duration(rapid.Int64Range(1, int64(maxStall)).Draw(t, "stall"))
 	}
 	if r.hidden == quick {
@@ -63,7 +63,7 @@ func drawCondition(t *rapid.T) *Condition {
 	}
 }
 
-// observe returns what the judge learns of some requests.
+// observe returns what Condition.Range gets to know about some requests.
 func observe(all []request) (k *Known, g Gap) {
 	k = &Known{Times: &stats.Sketch{}, Planned: float64(len(all)), Span: span, OnTime: 1}
 	count := func(to *stats.Counts, failed bool) {
@@ -111,7 +111,7 @@ func observe(all []request) (k *Known, g Gap) {
 	return k, g
 }
 
-// trueFigure computes a figure from the requests themselves. It is NaN if none has a response time.
+// trueFigure computes a figure from the requests themselves. It is NaN if no request has a response time.
 func trueFigure(c *Condition, all []request) float64 {
 	var times []float64
 	var n, failed, sum float64
@@ -138,7 +138,8 @@ func trueFigure(c *Condition, all []request) float64 {
 	}[c.Figure]
 }
 
-// requireWithin allows times the error of a sketch, which the subtraction of a stall does not scale down.
+// requireWithin checks that inner lies within outer. For times, it allows for the error of a sketch, which does not
+// shrink when a stall is subtracted.
 func requireWithin(t *rapid.T, c *Condition, inner, outer Range) {
 	slack := 1e-9
 	if c.Figure == Quantile || c.Figure == Mean {
@@ -152,7 +153,7 @@ func requireWithin(t *rapid.T, c *Condition, inner, outer Range) {
 }
 
 // The requests are revealed one by one, in a random order.
-func TestTheRangeHasTheTruthAndNarrowsWithKnowledge(t *testing.T) {
+func TestTheRangeContainsTheTrueValueAndNarrows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all, c := rapid.SliceOfN(rapid.Custom(drawRequest), 1, 40).Draw(t, "requests"), drawCondition(t)
 		truth := trueFigure(c, all)

@@ -82,7 +82,7 @@ func commaHint(parts []string) string {
 	return `, and a value with a comma needs quotes: {TAG:"a,b"}`
 }
 
-// WorkflowTags are the tags of a workflow, and those that its steps add or replace.
+// WorkflowTags are the tags of a workflow, and the tags that its steps add or replace.
 type WorkflowTags struct {
 	Workflow string
 	Tags     map[string]string
@@ -96,7 +96,7 @@ type Tagged struct {
 	Steps    []string
 }
 
-// FindTagged finds what has the tag of a resolved condition, if it is about one.
+// FindTagged finds the steps that have the tag of a resolved condition, if the condition names a tag.
 func (c *Condition) FindTagged(workflows []WorkflowTags) error {
 	tag := c.Of.Tag
 	c.Tagged = nil

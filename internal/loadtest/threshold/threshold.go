@@ -18,8 +18,8 @@ type Set struct {
 	Unwindowed  float64       // in no window
 	WorkerLost  float64       // not sent, because their worker was lost, stopped itself or never started
 	NoResources float64       // not sent, because the worker had no sockets, ports or memory left
-	NotStarted  float64       // not sent, because too many requests were waiting for an answer
-	Failed      float64       // failed, or without an answer
+	NotStarted  float64       // not sent, because too many requests were waiting for a response
+	Failed      float64       // failed, or without a response
 	SendLagP99  time.Duration // between the planned and the actual send
 
 	Stated     map[string]bool // names of the above that the job file has; the others have their defaults
@@ -37,12 +37,13 @@ type Condition struct {
 	Of       Part
 	Tagged   []Tagged // the steps that have the tag Of.Tag; see FindTagged
 	Operator string   // <, <=, > or >=
-	Limit    float64  // nanoseconds, a share of 1, requests, or requests per second
+	Limit    float64  // nanoseconds, a fraction from 0 to 1, requests, or requests per second
 
 	Abort bool          // cancel the job as soon as the condition does not hold,
 	After time.Duration // but not before its load has run for this long
 
-	// Iteration is set if the figure is about the times of whole iterations, with their pauses, and not of requests.
+	// Iteration is set if the figure is about the times of whole iterations, with their pauses, and not of single
+	// requests.
 	Iteration bool
 
 	Selector string // the text between its braces, from which Resolve finds Of
@@ -56,11 +57,11 @@ type Figure uint8
 const (
 	Quantile    Figure = iota // of the response times
 	Mean                      // of the response times
-	ErrorRate                 // share of the sent requests that failed or had no answer
+	ErrorRate                 // share of the sent requests that failed or had no response
 	SuccessRate               // share of the sent requests that succeeded
 	SentRate                  // share of the planned requests that were sent
 	PerSecond                 // requests sent per second
-	Errors                    // requests that failed or had no answer
+	Errors                    // requests that failed or had no response
 	Requests                  // requests sent
 )
 

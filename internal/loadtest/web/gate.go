@@ -27,11 +27,11 @@ type GatePages struct {
 	end     context.CancelFunc
 
 	mu        sync.Mutex
-	follower  *client.Client     // of the jobs' pages; nil until a page needs it, like headlines
-	headlines *observe.Headlines // has a client of its own, because a client has only one session of a job
-	stops     []func()           // of the clients
+	follower  *client.Client     // for the jobs' pages; nil until a page needs it, like headlines
+	headlines *observe.Headlines // has a client of its own, because a client has only one session per job
+	stops     []func()           // stop the clients
 	open      map[string]jobPage // by job
-	lists     map[string]*Page   // by viewer: one for each login at most
+	lists     map[string]*Page   // by viewer: at most one page for each login
 }
 
 // Connect starts a client of the gate.
@@ -98,7 +98,7 @@ func (p *GatePages) showList(w http.ResponseWriter, r *http.Request, viewer stri
 	list.ServeHTTP(w, r)
 }
 
-// list returns the newest jobs that a viewer may see, the last one first, and the datacenters.
+// list returns the newest jobs that a viewer may see, newest first, and the datacenters.
 func (p *GatePages) list(viewer string) report.List {
 	list := report.List{StandsBy: p.gate.StandsBy(), Keeps: p.gate.Results() != nil}
 	var ids []string

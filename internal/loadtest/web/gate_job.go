@@ -27,7 +27,7 @@ type jobPage struct {
 // Bounds of the pages of jobs.
 const (
 	maxOpen   = 32               // pages, each with its own recording
-	maxUnseen = time.Minute      // how long a job is followed that nobody looks at
+	maxUnseen = time.Minute      // how long a job is followed if nobody looks at its page
 	maxLoad   = 10 * time.Second // how long a request waits for the result of a job that has ended
 )
 
@@ -60,8 +60,8 @@ func (p *GatePages) showJob(w http.ResponseWriter, r *http.Request, viewer strin
 	http.StripPrefix("/jobs/"+id, page).ServeHTTP(w, r)
 }
 
-// page returns the page of a job, and follows the job if nobody looked at it before. A job that the viewer may not
-// see is like one that does not exist.
+// page returns the page of a job, and follows the job if nobody looked at it before. A job that the viewer may not see
+// is treated as if it did not exist.
 func (p *GatePages) page(id, viewer string) (jobPage, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -109,7 +109,8 @@ func (p *GatePages) openPage(report *gate.JobReport) (_ jobPage, err error) {
 	return page, nil
 }
 
-// age returns the time since a job was accepted. The elapsed time in its status stands still from its end on.
+// age returns the time since a job was accepted. The elapsed time in the status is not enough, because it stops when
+// the job ends.
 func (p *GatePages) age(status *protocol.JobStatus) time.Duration {
 	if status.State.Terminal() {
 		for _, ended := range p.gate.EndedJobs() {

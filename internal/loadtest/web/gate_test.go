@@ -82,7 +82,7 @@ func TestAnOpenPageIsOnlyForThoseWhoMaySeeItsJob(t *testing.T) {
 	require.Equal(t, http.StatusNotFound, get(site, "/jobs/j1?as=eva").Code)
 }
 
-// The elapsed time of a job stands still from its end on, so it does not say when the job was accepted.
+// The elapsed time of a job stops when the job ends, so it does not say when the job was accepted.
 func TestThePageOfAnEndedJobCountsItsAgeUntilNow(t *testing.T) {
 	t.Parallel()
 	pages, _ := startGate(t, gate.DefaultConfig())

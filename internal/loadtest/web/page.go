@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// updatePath, below a page, has the page's next content. live.js of package report asks for it.
+	// updatePath, relative to a page, serves the page's next content. live.js of package report requests it.
 	updatePath = "/update"
 	// finalHeader marks the last update of a page.
 	finalHeader = "Windtunnel-Final"
@@ -24,10 +24,10 @@ const (
 // Page is a page that changes. It implements http.Handler: /update below it has its next content, and /change takes
 // what its buttons send.
 type Page struct {
-	ofGate bool          // the page is a job's, below a gate's list
+	ofGate bool          // this is the page of a job, below a gate's list
 	ended  chan struct{} // closed by End
 
-	viewed, polled atomic.Pointer[time.Time] // the last request of any kind, and for an update; polled may be nil
+	viewed, polled atomic.Pointer[time.Time] // last request of any kind; last request for an update, or nil
 
 	mu      sync.Mutex // guards the fields below; it is held while the source writes an update
 	source  Source
@@ -60,8 +60,8 @@ func (l List) writePage(w io.Writer, _ bool) error { return report.WriteLiveJobs
 
 func (l List) writeBody(w io.Writer) error { return report.WriteJobs(w, l()) }
 
-// NewPage returns a page. However many browsers show it, its content is made at most once a second, and not at all
-// while none does.
+// NewPage returns a page. However many browsers show it, its content is rendered at most once a second, and not at all
+// while no browser shows it.
 func NewPage(source Source) *Page {
 	p := &Page{source: source, ended: make(chan struct{})}
 	p.seen()
@@ -84,7 +84,7 @@ func (p *Page) End(result *results.Document) {
 }
 
 // Linger gives the browsers that show the page a moment to fetch its result, before its server stops. It returns at
-// once if there are none.
+// once if no browser shows the page.
 func (p *Page) Linger() {
 	if polled := p.polled.Load(); polled != nil && time.Since(*polled) < 3*updateInterval {
 		time.Sleep(updateInterval)

@@ -20,7 +20,7 @@ type Server struct {
 	end     context.CancelFunc // ends the pages that are open
 }
 
-// Address returns HOST:PORT for what a user typed: a port alone is one of 127.0.0.1.
+// Address returns HOST:PORT for what a user typed. A port alone means that port of 127.0.0.1.
 func Address(typed string) string {
 	if _, err := strconv.ParseUint(typed, 10, 16); err == nil {
 		return "127.0.0.1:" + typed

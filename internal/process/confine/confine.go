@@ -1,5 +1,5 @@
-// Package confine runs a program so that it changes only the files below its TMPDIR, starts no process, and signals
-// none. It guards against accidents, such as a generated call of a method that removes files, and not against an
+// Package confine runs a program so that it changes only the files below its TMPDIR, and neither starts nor signals a
+// process. It guards against accidents, such as a generated call of a method that removes files, and not against an
 // attacker. The network is the job of package firewall.
 //
 // A thread can restrict only itself, and the threads that it then creates inherit the restrictions. So a small
@@ -26,7 +26,7 @@ import (
 //go:embed launcher/main_linux.go
 var launcherSource []byte
 
-// Launcher is the path of the program that confines others.
+// Launcher is the path of the program that confines other programs.
 type Launcher string
 
 // Build compiles the launcher into a folder. It returns an error if this system cannot confine a program.
@@ -51,8 +51,8 @@ func Build(ctx context.Context, folder string) (Launcher, error) {
 	return Launcher(path), nil
 }
 
-// Confine changes a command so that it starts confined. Its environment must have TMPDIR. Only behind a
-// firewall.Firewall can it change the modes, owners and times of the files there.
+// Confine changes a command so that it starts confined. Its environment must have TMPDIR. The command can change the
+// modes, owners and times of the files in TMPDIR only if it runs behind a firewall.Firewall.
 func (l Launcher) Confine(command *exec.Cmd) {
 	command.Env = append(command.Environ(), firewall.Confined)
 	command.Path, command.Args = string(l), append([]string{string(l), command.Path}, command.Args[1:]...)

@@ -76,7 +76,7 @@ func (c call) translate(word string) string {
 			return path.Join(m.container, name[len(prefix):])
 		}
 	}
-	// A backslash may also belong to a pattern. In a path it follows a folder.
+	// A backslash may also belong to a pattern. The word counts as a path only if it begins with an existing folder.
 	if first, _, _ := strings.Cut(name, "/"); first != "" && exists(".", first) {
 		return slashed(word)
 	}

@@ -3,7 +3,7 @@
 // Command returns one line for a shell. It builds the image with this program's version, mounts the project, and
 // repeats the call there. The package only formats that line, and never contacts a container engine.
 //
-// Not promised: that folders in the arguments exist in the container, if they are outside of the project.
+// Folders in the arguments may not exist in the container if they are outside of the project.
 //
 //simvet:outside it reads the arguments and the folder of this process
 package container

@@ -12,8 +12,8 @@ import (
 // A mount is a folder or file of the host, and its path in the container.
 type mount struct{ host, container string }
 
-// projectMounts returns what a build in a folder needs: its project, its workspace, and the modules that are replaced
-// by folders. Relative paths between them stay valid, and so do absolute ones, except on Windows.
+// projectMounts returns the mounts that a build in a folder needs: its project, its workspace, and the modules that are
+// replaced by folders. Relative paths between them stay valid, and so do absolute paths, except on Windows.
 func projectMounts(folder string) (mounts []mount) {
 	relative, absolute := moduleFolders(folder)
 	base := projectRoot(folder)
@@ -37,8 +37,8 @@ func projectMounts(folder string) (mounts []mount) {
 	return mounts
 }
 
-// moduleFolders returns the existing folders that the go.work and go.mod files of a folder name, by how they are named.
-// It skips files that it cannot read, which the go command then reports.
+// moduleFolders returns the existing folders that the go.work and go.mod files of a folder name, separated into
+// relative and absolute paths. It skips files that it cannot read, which the go command then reports.
 func moduleFolders(folder string) (relative, absolute []string) {
 	add := func(from, name string) string {
 		list := &absolute

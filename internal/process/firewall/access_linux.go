@@ -35,7 +35,7 @@ func inspect[T any](c call, read func() (T, error)) (T, error) {
 // switching is held while a thread acts as another user.
 var switching sync.Mutex
 
-// asUser calls f with other IDs for access to files. If they cannot be set, f has the usual ones.
+// asUser calls f with other IDs for access to files. If they cannot be set, f runs with the IDs of this process.
 func asUser(user, group int, f func()) {
 	switching.Lock()
 	defer switching.Unlock()

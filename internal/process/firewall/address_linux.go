@@ -61,8 +61,9 @@ func receivers(table, protocol string, to netip.AddrPort) (inodes []string) {
 	return inodes
 }
 
-// mayReceive errs towards true: the tables do not say whether a socket at :: is only for IPv6, and the kernel replaces
-// an unspecified destination by an address that depends on the sender.
+// mayReceive reports whether a socket that is bound to one address may receive what is sent to another. It errs towards
+// true: the tables do not say whether a socket at :: is only for IPv6, and the kernel replaces an unspecified
+// destination by an address that depends on the sender.
 func mayReceive(bound, to netip.Addr) bool {
 	return bound == to || to.IsUnspecified() || bound.IsUnspecified() && (bound.Is6() || to.Is4())
 }

@@ -81,7 +81,7 @@ func (c call) readLink(name string) (string, error) {
 // read fills the beginning of a buffer from the caller's memory, whose mapping may end earlier.
 func (c call) read(address uint64, buffer []byte) (int, error) {
 	memory, err := inspect(c, func() (int, error) {
-		return syscall.Open(c.proc("mem"), syscall.O_RDONLY|syscall.O_CLOEXEC, 0) // os.Open makes five calls.
+		return syscall.Open(c.proc("mem"), syscall.O_RDONLY|syscall.O_CLOEXEC, 0) // os.Open makes five system calls.
 	})
 	if err != nil {
 		return 0, errUnreadable

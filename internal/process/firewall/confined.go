@@ -1,7 +1,8 @@
 package firewall
 
-// Confined is the environment entry that package confine gives to a command. A Firewall replaces it by supervised, so
-// that the launcher leaves the calls whose paths it cannot check to the Firewall. The Firewall also reports refusals.
+// Confined is the environment entry that package confine gives to a command. A Firewall replaces it by the entry
+// supervised. The launcher cannot check the paths of some calls, and then leaves these calls to the Firewall, which
+// also reports refusals.
 const (
 	Confined = "WINDTUNNEL_CONFINED=alone"
 	// Repeats, if it precedes Confined in a command's environment, says that an earlier command has made the same

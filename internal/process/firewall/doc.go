@@ -4,15 +4,16 @@
 // asks this process, which lets the call continue or fails it; see seccomp_unotify(2). That needs neither privileges
 // nor namespaces, and unlike a network namespace it also covers Unix sockets with a path.
 //
-// With a [writes.Monitor], it judges each system call that changes a file in the same way. For a command of package
-// confine, it allows changes of metadata below its TMPDIR, and names what is refused.
+// With a [writes.Monitor], it judges each system call that changes a file in the same way. A file that the command may
+// not change is called closed. For a command of package confine, it allows changes of metadata below its TMPDIR, and
+// names what is refused.
 //
 // It prevents accidents, and is no defence against a hostile program: another thread can change an address or a path
 // after it was checked, and 32-bit programs are not filtered.
 //
 // The package needs Linux 5.9 on amd64 or arm64. It imports no other module, because internal/search/overlay uses it.
 //
-// Two kinds of connections are allowed besides. The C library may look up users at the sockets of nscd, systemd and
+// Two further kinds of connections are allowed. The C library may look up users at the sockets of nscd, systemd and
 // SSSD. A socket that is bound to 127.87.84.1 may reach any port of that address, which the overlay uses for its
 // stand-in sockets. A Unix socket that was renamed after its creation counts as the socket of a real server.
 //

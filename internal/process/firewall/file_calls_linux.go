@@ -31,7 +31,7 @@ type operand struct {
 type use int
 
 const (
-	opens      use = iota // for writing, and may create it
+	opens      use = iota // opens it for writing, and may create it
 	truncates             // follows a link
 	alters                // changes its metadata, and follows a link
 	altersLink            // the same, but does not follow
@@ -47,7 +47,8 @@ const (
 	openat2    = 437
 )
 
-// fileCalls has the calls by their numbers. The others that change a file need a descriptor that is open for writing.
+// fileCalls has the calls by their numbers. All other calls that change a file need a descriptor that is open for
+// writing.
 var fileCalls = func() map[uint32]fileCall {
 	const fchmodat2, setxattrat, removexattrat, fileSetattr = 452, 463, 466, 469
 	if abi.arch == 0 {
@@ -88,7 +89,7 @@ var fileCalls = func() map[uint32]fileCall {
 		calls[renameat1], calls[renameat2] = renameat, renameat
 		return calls
 	}
-	const ( // The C library makes these older calls, which only amd64 has.
+	const ( // The C library makes these legacy calls, which only amd64 has.
 		open, rename, mkdir, rmdir, creat, link, unlink, symlink = 2, 82, 83, 84, 85, 86, 87, 88
 		chmod, chown, lchown, utime, mknod, utimes, futimesat    = 90, 92, 94, 132, 133, 235, 261
 		renameat1, renameat2                                     = 264, 316
@@ -120,7 +121,7 @@ type target struct {
 // errUnreadable is the error for a caller whose memory or descriptors this process may not read.
 var errUnreadable = errors.New(writes.Unreadable)
 
-// targets returns the files that a call changes. An error of type syscall.Errno is the one with which the call fails.
+// targets returns the files that a call changes. If the error is a syscall.Errno, the call must fail with it.
 func (c call) targets(change fileCall) (all []target, _ error) {
 	const resolveInRoot = 0x10
 	flags, isRooted := uint64(syscall.O_CREAT), false

@@ -97,7 +97,8 @@ func (f *Firewall) recordChanges(c call, targets []target) syscall.Errno {
 	return 0
 }
 
-// declinesLinkTo reports whether a hard link to a closed file fails as between file systems, where programs copy.
+// declinesLinkTo reports whether a hard link to a closed file (a file that the command may not change) fails as it does
+// between file systems. Programs then fall back to copying.
 func (f *Firewall) declinesLinkTo(file string) bool {
 	return f.monitor != nil && !f.isConfined &&
 		!slices.ContainsFunc(f.monitor.Copyable, func(folder string) bool { return shm.IsBelow(file, folder) })
@@ -141,7 +142,7 @@ func (c call) opensStream(t target) bool {
 }
 
 // failure returns the error that the call would also get without the firewall, or 0. Such a call changes nothing, and
-// tests make it on purpose, so it is no refusal.
+// tests make it on purpose, so it does not count as a refusal.
 func (c call) failure(t target) syscall.Errno {
 	const exclusive, writable = syscall.O_CREAT | syscall.O_EXCL, 2
 	needsFile := t.use != creates && t.use != replaces && (t.use != opens || t.flags&syscall.O_CREAT == 0)

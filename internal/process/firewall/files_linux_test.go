@@ -124,7 +124,8 @@ func changeFiles(steps []string) {
 	}
 }
 
-// newFiles returns a folder with the folders copy, shared and shared/user. Links lead from each to the others.
+// newFiles returns a folder with the folders copy, shared and shared/user. Links lead from each folder to the other
+// two.
 func newFiles(t *testing.T) (top string) {
 	top, err := filepath.EvalSymlinks(t.TempDir())
 	require.NoError(t, err)
@@ -200,7 +201,7 @@ func drawSteps(random *rand.Rand, folders ...string) (steps []string) {
 	return steps
 }
 
-// The same steps run without the firewall in a twin folder, so the kernel says what is right.
+// The same steps run without the firewall in a twin folder, so the kernel serves as the oracle.
 func TestChangesOfFilesAreRefusedOrAsWithoutTheFirewall(t *testing.T) {
 	refusals := 0
 	for seed := range uint64(80) {
@@ -225,7 +226,7 @@ func TestChangesOfFilesAreRefusedOrAsWithoutTheFirewall(t *testing.T) {
 	require.InDelta(t, 40, refusals, 25, "both kinds of scripts are drawn")
 }
 
-func TestAFolderAroundAClosedOneIsClosed(t *testing.T) {
+func TestTheParentOfAClosedFolderIsClosed(t *testing.T) {
 	top := newFiles(t)
 	_, record := runWriter(t, top, "write,/dev/null,", "rename,../shared,moved")
 	require.Equal(t, top+"/shared", record.Refused)
@@ -265,7 +266,7 @@ func TestAFileBeyondTheLongestPathHasTheZoneOfItsAncestors(t *testing.T) {
 	require.Contains(t, record.Refused, top+"/shared/user/deep")
 }
 
-func TestAWriteThroughAMountIsOneToItsSource(t *testing.T) {
+func TestAWriteThroughAMountCountsForItsSource(t *testing.T) {
 	if need.OwnMounts(t) == nil {
 		return
 	}
@@ -286,7 +287,7 @@ func TestAWriteThroughAMountIsOneToItsSource(t *testing.T) {
 	require.Equal(t, before, statesOf(t, top+"/shared/user"))
 }
 
-func TestToolsDoWithoutTheirOwnFiles(t *testing.T) {
+func TestToolsWorkWithoutTheirDispensableFiles(t *testing.T) {
 	for _, c := range []struct {
 		command, file string
 		want          bool

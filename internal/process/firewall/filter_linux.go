@@ -54,7 +54,8 @@ func filterProgram(s scope) []syscall.SockFilter {
 	withBits := func(in scope, number uint32, argument int, bits uint32) {
 		byArgument(in, number, argument, syscall.SockFilter{Code: ifSet, K: bits, Jf: 1})
 	}
-	// The kernel skips the program for a call that it allows whatever its arguments. Of the others, openat is frequent.
+	// The kernel skips the program for a call that is allowed whatever its arguments. Among the remaining calls, openat
+	// is the most frequent, so it comes first.
 	withBits(contentCalls, syscall.SYS_OPENAT, fileCalls[syscall.SYS_OPENAT].openFlags, writeFlags)
 	withBits(socketCalls, abi.sendto, sendtoAddressLength, ^uint32(0))
 	always(socketCalls|contentCalls, notify, abi.bind)
@@ -67,7 +68,7 @@ func filterProgram(s scope) []syscall.SockFilter {
 	byArgument(dumpableCalls, syscall.SYS_PRCTL, 1,
 		syscall.SockFilter{Code: ifEqual, K: syscall.PR_GET_DUMPABLE, Jt: 1},
 		syscall.SockFilter{Code: ifEqual, K: syscall.PR_SET_DUMPABLE, Jf: 1})
-	// The operations of a ring pass no filter. With this error, programs fall back to system calls.
+	// The operations of io_uring bypass the filter. With this error, programs fall back to system calls.
 	always(contentCalls, syscall.SockFilter{Code: finish, K: seccompRetErrno | uint32(syscall.ENOSYS)}, ioUringSetup)
 	for number, c := range fileCalls {
 		switch {

@@ -22,10 +22,10 @@ type Firewall struct {
 
 	thread     *thread
 	temporary  string // the TMPDIR of the command, without symbolic links
-	isConfined bool   // The command is one of package confine.
+	isConfined bool   // The command was prepared by package confine.
 
 	mu       sync.Mutex // guards the fields below
-	started  birth      // just before the command's, or the moment of Disown
+	started  birth      // just before the command started, or the moment of Disown
 	keeper   int        // the argument of Disown, or 0
 	monitor  *writes.Monitor
 	inodes   set // The command has used the sockets with these inodes.
@@ -34,7 +34,7 @@ type Firewall struct {
 	refused  []string
 	natives  set                    // the threads that are known not to be left over from an earlier command
 	seized   set                    // the threads that restartCalls has seen
-	sources  map[identity]string    // the paths of the files and folders that were bound; nil before the first mount
+	sources  map[identity]string    // the paths of the sources of bind mounts; nil before the first mount
 	dumpable map[birth]dumpableFlag // what processes have set with PR_SET_DUMPABLE
 }
 
@@ -50,7 +50,7 @@ var check = sync.OnceValue(func() error {
 })
 
 // Watch makes the firewall enforce the zones of a monitor, and report to it. Call it before Start, and again to replace
-// the monitor. If it is nil at the Start, the command may change any file.
+// the monitor. If the monitor is nil when Start is called, the command may change any file.
 func (f *Firewall) Watch(monitor *writes.Monitor) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -76,7 +76,7 @@ func (f *Firewall) Start(command *exec.Cmd) (err error) {
 }
 
 // Close returns what the firewall has refused, such as "refused tcp 192.0.2.1:80". Processes that the command has left
-// behind still reach no real server, and change no closed file.
+// behind still cannot reach a real server, or change a file that the monitor protects.
 func (f *Firewall) Close() (refused []string) {
 	if f.thread != nil {
 		f.thread.flush()
@@ -88,7 +88,8 @@ func (f *Firewall) Close() (refused []string) {
 	return f.refused
 }
 
-// Reset returns what the firewall has refused, and forgets that and the sockets of the command, which continues.
+// Reset returns what the firewall has refused. It then forgets the refusals and the command's sockets, while the
+// command keeps running.
 func (f *Firewall) Reset() (refused []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -140,7 +141,7 @@ func takeThread(s scope) (*thread, error) {
 	return t, nil
 }
 
-// flush returns when the thread's firewall has learned of all earlier calls, including those that were interrupted.
+// flush returns when the thread's firewall has learned of all earlier calls, including interrupted calls.
 func (t *thread) flush() {
 	if t.scope&contentCalls != 0 {
 		t.commands <- nil
@@ -168,7 +169,7 @@ func (t *thread) run() {
 		return
 	}
 	go listener.serve(func(c call) { t.firewall.Load().handle(c) })
-	ping() // The ID of the first call is random, so it shows no gap.
+	ping() // The ID of the first call is random, so gaps in the IDs can be detected only after it.
 	t.results <- nil
 	for command := range t.commands {
 		if command == nil {

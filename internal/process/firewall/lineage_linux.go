@@ -18,7 +18,7 @@ type birth struct {
 	pid   int
 }
 
-// isAfter reports whether a process has started after another one.
+// isAfter reports whether the process b has started after the process other.
 func (b birth) isAfter(other birth) bool {
 	const maxPerTick = 10_000 // A larger step back means that the IDs have wrapped around.
 	if b.ticks != other.ticks {
@@ -27,11 +27,11 @@ func (b birth) isAfter(other birth) bool {
 	return b.pid > other.pid || other.pid-b.pid > maxPerTick
 }
 
-// latestBirth returns a birth that all future processes are after.
+// latestBirth returns a birth that precedes the births of all future processes.
 func latestBirth() birth {
 	const clockBoottime, tick = 7, 10_000_000
 	var now syscall.Timespec
-	// After an error in either step, some earlier processes count as later ones.
+	// After an error in either step, some earlier processes count as started later.
 	_, _, _ = syscall.RawSyscall(syscall.SYS_CLOCK_GETTIME, clockBoottime, uintptr(unsafe.Pointer(&now)), 0)
 	text, _ := os.ReadFile("/proc/sys/kernel/ns_last_pid")
 	pid, _ := strconv.Atoi(strings.TrimSpace(string(text)))
@@ -73,7 +73,7 @@ func (c call) status(key string) (value int) {
 	return value
 }
 
-// lineage yields the caller's process and its ancestors, as far as they have started after this process.
+// lineage yields the caller's process and its ancestors, as long as they have started after this process.
 func (c call) lineage() iter.Seq[process] {
 	return func(yield func(process) bool) {
 		for pid := c.status("Tgid"); ; {
@@ -87,7 +87,7 @@ func (c call) lineage() iter.Seq[process] {
 }
 
 // isInChild reports whether the caller runs a program that the command has started. A mere fork of the command, such as
-// a run of a run server, is no child.
+// a run of a run server, does not count as a child.
 func (c call) isInChild() bool {
 	for p := range c.lineage() {
 		if p.parent == thisProcess().pid {
@@ -99,7 +99,7 @@ func (c call) isInChild() bool {
 	return c.status("Tgid") != thisProcess().pid
 }
 
-// isLeftOver reports whether the caller stems from an earlier command, which has had the same filter.
+// isLeftOver reports whether the caller descends from an earlier command, which has had the same filter.
 func (f *Firewall) isLeftOver(c call) bool {
 	thread := strconv.Itoa(int(c.pid))
 	if f.natives[thread] {

@@ -42,8 +42,8 @@ func (c call) identify(route string) (_ identity, isMountRoot bool, _ error) {
 	return identity{words[deviceAt], words[inodeAt]}, words[attributesAt]&mountRoot != 0, err
 }
 
-// closedSources has the paths of the closed files and folders that any command has bound, by their identities. A mount
-// outlasts a command that crashes, and a later command may then write through it.
+// closedSources has the paths, by identity, of the closed (write-protected) files and folders that any command has
+// bind-mounted. A mount outlasts a command that crashes, and a later command may then write through it.
 var closedSources = struct {
 	sync.Mutex
 	paths map[identity]string
@@ -54,7 +54,7 @@ func (f *Firewall) recordMount(c call, source operand) syscall.Errno {
 	if f.sources == nil {
 		f.sources = map[identity]string{}
 	}
-	if f.monitor != nil { // The mount may cover a part of a private folder, which no later run may get then.
+	if f.monitor != nil { // The mount may hide part of a private folder, so no later run may reuse it.
 		f.monitor.LoseTrack()
 	}
 	if c.number == syscall.SYS_MOUNT && c.args[3]&(syscall.MS_BIND|syscall.MS_MOVE) == 0 {
@@ -67,7 +67,7 @@ func (f *Firewall) recordMount(c call, source operand) syscall.Errno {
 		return syscall.ENOSPC // as when there are too many mounts
 	}
 	id, _, err := c.identify(t.route)
-	if err != nil { // Without a source, the call fails, or needs none.
+	if err != nil { // Without a source, the call either fails or needs no source.
 		return 0
 	}
 	t.path = f.origin(c, t)
@@ -80,7 +80,7 @@ func (f *Firewall) recordMount(c call, source operand) syscall.Errno {
 	return 0
 }
 
-// sourceOf returns the path of a file that a command has bound elsewhere, or "".
+// sourceOf returns the path of a file that a command has bind-mounted elsewhere, or "".
 func (f *Firewall) sourceOf(id identity) string {
 	closedSources.Lock()
 	defer closedSources.Unlock()

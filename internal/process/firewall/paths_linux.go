@@ -14,8 +14,8 @@ import (
 type place struct {
 	// path is absolute, and without the symbolic links that the call follows. It is empty if the file has no name.
 	path string
-	// route leads this process to the file. It begins at one of the caller's links in /proc if path is too long, or
-	// might miss a mount of the caller. Otherwise it equals path, which is faster to follow.
+	// route is the path by which this process reaches the file. It begins at one of the caller's links in /proc if path
+	// is too long, or might miss a mount of the caller. Otherwise it equals path, which is faster to follow.
 	route string
 }
 
@@ -26,7 +26,7 @@ func isTooLong(path string) bool {
 	return len(path) >= syscall.PathMax || strings.Contains(path, unnamed)
 }
 
-// namedPart returns a path or, if it is too long, its deepest ancestor that is not.
+// namedPart returns a path or, if the path is too long, its deepest ancestor that is short enough.
 func namedPart(name string) string {
 	name, _, _ = strings.Cut(name, unnamed)
 	for len(name) >= syscall.PathMax {
@@ -52,7 +52,7 @@ func (c call) lstat(p place) (fs.FileInfo, error) {
 	return inspect(c, func() (fs.FileInfo, error) { return os.Lstat(p.route) })
 }
 
-// direct returns a place with the fastest route that is right.
+// direct returns the place with the fastest route that still leads to the right file.
 func (c call) direct(p place) place {
 	if !c.hasMounts && !isTooLong(p.path) {
 		p.route = p.path
@@ -74,7 +74,8 @@ func (c call) folder(link string) (place, error) {
 	return place{text, link + "/."}, nil
 }
 
-// climb returns the path of a very deep folder: that of an ancestor, followed by unnamed for each further level.
+// climb returns the path of a very deep folder: the path of an ancestor, followed by the constant unnamed for each
+// further level.
 func (c call) climb(link string) (string, error) {
 	const onlyPath = 0o10000000
 	const flags = onlyPath | syscall.O_DIRECTORY | syscall.O_CLOEXEC
@@ -107,8 +108,8 @@ func (c call) openFile(link string) (place, error) {
 	return p, err
 }
 
-// isDeepAndWritable reports whether a descriptor is open for writing, and its path is too long to read. Nothing leads
-// from such a file to its folder, but it was judged when it was opened.
+// isDeepAndWritable reports whether a descriptor is open for writing, and its path is too long to read. The folder of
+// such a file cannot be found, but the file was checked when it was opened.
 func (c call) isDeepAndWritable(link string) bool {
 	_, linkErr := c.readLink(link)
 	info, err := c.lstat(place{route: link})

@@ -19,8 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// withoutTracing reports whether this process lacks CAP_SYS_PTRACE, as in a container. If not, it runs the test in a
-// process that does.
+// withoutTracing reports whether this process lacks CAP_SYS_PTRACE, as in a container. If the process has the
+// capability, withoutTracing runs the test in a child process without it.
 func withoutTracing(t *testing.T) bool {
 	if !mayTraceAll() {
 		return true
@@ -81,7 +81,7 @@ func newPipe(t *testing.T) (reader, writer *os.File) {
 	return reader, writer
 }
 
-func TestAChildOfAnEarlierCommandChangesNothingAndBlamesNobody(t *testing.T) {
+func TestALeftoverChildIsRefusedWithoutAReport(t *testing.T) {
 	top := newFiles(t)
 	before := statesOf(t, top)
 	wakes, wake := newPipe(t)
@@ -99,7 +99,7 @@ func TestAChildOfAnEarlierCommandChangesNothingAndBlamesNobody(t *testing.T) {
 	require.Equal(t, before, statesOf(t, top))
 }
 
-func TestADisownedChildBlamesNobodyAndItsCommandGoesOn(t *testing.T) {
+func TestADisownedChildIsNotReportedAndItsCommandContinues(t *testing.T) {
 	if err := Check(); err != nil {
 		t.Skip(err)
 	}
@@ -125,7 +125,8 @@ func TestADisownedChildBlamesNobodyAndItsCommandGoesOn(t *testing.T) {
 }
 
 // mkdirInterrupted makes a folder, and gets a signal without SA_RESTART while that call waits for the firewall. It
-// keeps the firewall busy by a write to a closed file: the test then writes to descriptor 3, and waits for 4.
+// keeps the firewall busy by a write to a closed file: the test then writes to descriptor 3, and waits for descriptor
+// 4.
 func mkdirInterrupted(folder, closed string) error {
 	const flagsAt, restart, maskSize = 1, 0x10000000, 8
 	runtime.LockOSThread()

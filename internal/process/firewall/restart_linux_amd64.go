@@ -14,9 +14,10 @@ var timers = []uint32{syscall.SYS_ALARM, syscall.SYS_SETITIMER, syscall.SYS_TIME
 
 // restartCalls begins to trace the caller's process, so that no signal lets its later calls on files fail with EINTR.
 //
-// A signal interrupts a suspended call until the listener has received it. If its handler lacks SA_RESTART, a call
-// such as mkdir then fails, which it never does on a local disk. Only a tracer can prevent that. The command's own
-// process is not traced, because exec.Cmd.Wait would take its stops for its end. Go's handlers have SA_RESTART.
+// A signal can interrupt a suspended call until the listener has received the call. If the signal's handler lacks
+// SA_RESTART, a call such as mkdir then fails, which it never does on a local disk. Only a tracer can prevent that. The
+// command's own process is not traced, because exec.Cmd.Wait would mistake its ptrace stops for its exit. Go's handlers
+// have SA_RESTART.
 func (f *Firewall) restartCalls(c call) {
 	thread := strconv.Itoa(int(c.pid))
 	if f.seized[thread] {
@@ -90,7 +91,7 @@ func restartCall(thread int) {
 	}
 }
 
-// waitsOnlyForFirewall reports whether a call never fails with EINTR by itself. One that opens a named pipe does.
+// waitsOnlyForFirewall reports whether a call never fails with EINTR by itself. Opening a named pipe, for example, can.
 func (c call) waitsOnlyForFirewall() bool {
 	change, ok := fileCalls[c.number]
 	if !ok {

@@ -86,8 +86,8 @@ func (f *Firewall) checkSignal(c call) syscall.Errno {
 	return syscall.EPERM
 }
 
-// checkBind decides on the file of a Unix socket, and notes its path, or a socket at standInAddress. If a file is
-// there, it may be the socket of a real server.
+// checkBind decides on a bind. It records the path of a Unix socket, and a socket that is bound to standInAddress. If a
+// file already exists at the path, it may be the socket of a real server.
 func (f *Firewall) checkBind(c call, at address) syscall.Errno {
 	if at.ip.Addr() == standInAddress {
 		f.standIns.add(c.inode())
@@ -154,8 +154,8 @@ func (f *Firewall) checkIP(c call, protocol, inode string, to netip.AddrPort) sy
 	return f.checkOwners(c, receivers(readTable(protocol)+readTable(protocol+"6"), protocol, to), destination)
 }
 
-// checkOwners allows an address only if sockets of the command have it, and no others. An address that no socket has is
-// refused, too: the kernel may forward it to a container.
+// checkOwners allows an address only if all sockets that have it belong to the command. An address that no socket has
+// is refused, too: the kernel may forward it to a container.
 func (f *Firewall) checkOwners(c call, inodes []string, destination string) syscall.Errno {
 	switch {
 	case len(inodes) == 0:

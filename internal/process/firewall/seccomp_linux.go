@@ -63,7 +63,7 @@ func installFilter(s scope) (listener, error) {
 		return fd, errno
 	}
 	fd, errno := install()
-	if errno == syscall.EINVAL { // Linux is older than 5.19.
+	if errno == syscall.EINVAL { // Linux before 5.19
 		flags &^= seccompFilterFlagWaitKillableRecv
 		fd, errno = install()
 	}
@@ -113,7 +113,7 @@ type call struct {
 	notification
 	listener   listener
 	followsGap bool // An earlier call was interrupted before the listener could receive it.
-	hasMounts  bool // The command has mounted something, so a path may lead the caller elsewhere than this process.
+	hasMounts  bool // The command has mounted something, so it may resolve a path differently than this process.
 }
 
 // serve passes each suspended call to handle, which must reply to it.
@@ -131,7 +131,8 @@ func (l listener) serve(handle func(call)) {
 	}
 }
 
-// isPending reports whether the caller still waits for the reply. If it was killed, what was read of it means nothing.
+// isPending reports whether the caller still waits for the reply. If the caller was killed, what was read from its
+// memory or from /proc is invalid.
 func (c call) isPending() bool {
 	return c.listener.ioctl(seccompIoctlNotifIDValid, unsafe.Pointer(&c.id)) == nil
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// dispensable lists the changes that common tools make only for their own sake, and work as well without. The patterns
-// match the result of toolOf, and the kind of a change followed by its path.
+// dispensable lists the file changes that common tools make only for their own bookkeeping, and can do without. The
+// pattern tool matches the result of toolOf, and the pattern change matches the kind of a change followed by its path.
 var dispensable = []struct{ tool, change *regexp.Regexp }{
 	// These commands refresh the index if they get its lock. The go command runs git status.
 	{regexp.MustCompile(`(^|/)git (status|diff|describe)$`), regexp.MustCompile(`/index\.lock$`)},
@@ -46,7 +46,7 @@ func toolOf(command []string) string {
 	return command[0] + " " + subcommand
 }
 
-// gitSubcommand returns the first argument of git that is no option.
+// gitSubcommand returns the first argument of git that is not an option.
 func gitSubcommand(args []string) string {
 	for i := 0; i < len(args); i++ {
 		if args[i] == "-c" || args[i] == "-C" {

@@ -11,7 +11,7 @@ import (
 // its context is done. A terminal's Ctrl-C does not reach it.
 func Run(command *exec.Cmd) error { return RunWith(command, (*exec.Cmd).Start) }
 
-// RunWith is Run with another function that starts the command.
+// RunWith is like Run, but calls start to start the command.
 func RunWith(command *exec.Cmd, start func(*exec.Cmd) error) error {
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	kill := func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGKILL) }

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// asOwner has this test binary start a guarded process and wait.
+// asOwner is the environment variable that makes this test binary start a guarded process and wait.
 const asOwner = "WINDTUNNEL_GROUP_OWNER"
 
 func TestMain(m *testing.M) {

@@ -38,7 +38,7 @@ type Meter struct{ slept, user atomic.Int64 }
 // sleep.
 func (m *Meter) Slept() time.Duration { return time.Duration(m.slept.Load()) }
 
-// User returns the latest Usage.User that Await has seen. Unlike the state of a process that was killed, it includes
+// User returns the latest Usage.User that Await has seen. Unlike the os.ProcessState of a killed process, it includes
 // the children that were still running.
 func (m *Meter) User() time.Duration { return time.Duration(m.user.Load()) }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWaitingForACoreUsesUpNoLimit(t *testing.T) {
+func TestWaitingForACoreDoesNotCountTowardTheLimit(t *testing.T) {
 	const ms = time.Millisecond
 	for now, want := range map[Usage]time.Duration{
 		{CPU: 50 * ms}:                100 * ms, // a process that sleeps
@@ -20,7 +20,7 @@ func TestWaitingForACoreUsesUpNoLimit(t *testing.T) {
 	}
 }
 
-func TestWaitingForACoreIsNoSleep(t *testing.T) {
+func TestWaitingForACoreDoesNotCountAsSleep(t *testing.T) {
 	const ms = time.Millisecond
 	for now, want := range map[Usage]time.Duration{
 		{CPU: 50 * ms, IsAsleep: true}: 100 * ms,

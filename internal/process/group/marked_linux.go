@@ -11,11 +11,11 @@ import (
 	"syscall"
 )
 
-// maxSweeps bounds KillMarked, because a process may start another one before it is killed.
+// maxSweeps bounds the passes of KillMarked, because a process may start another process before it is killed.
 const maxSweeps = 5
 
 // KillMarked kills the descendants of a command that have left its process group. They have lost their parent, so they
-// are known by the variable NAME=VALUE that they have inherited, which no other command may have had.
+// are identified by the environment variable NAME=VALUE that they have inherited, which must be unique to the command.
 func KillMarked(command *exec.Cmd, variable string) {
 	for sweep, found := 0, command.Process != nil; found && sweep < maxSweeps; sweep++ {
 		found = false

@@ -20,7 +20,7 @@ var (
 	beforeName = func(string) {}
 )
 
-// TempOwner returns the token by which the temporary names of this process differ from those of other processes.
+// TempOwner returns the token that distinguishes the temporary names of this process from the names of other processes.
 func TempOwner() string { return tempOwner }
 
 // shortOwner returns the form that a TempOwner has in a RunName.
@@ -51,7 +51,7 @@ func RunName() string {
 	return tempPath(fmt.Sprintf("wt%s%05s", runOwner, base36(uint64(tempCount.Add(1)%(1<<25)))))
 }
 
-// KeptName is RunName for a folder that package leftovers never removes.
+// KeptName is like RunName, for a folder that package leftovers never removes.
 func KeptName() string {
 	folder, name := filepath.Split(RunName())
 	return folder + "go" + name[len("wt"):]
@@ -60,7 +60,8 @@ func KeptName() string {
 // IsTempName reports whether base has the form of the last element of a TempName, a RunName or a KeptName.
 func IsTempName(base string) bool { return tempNames().MatchString(base) }
 
-// IsTempNameOf reports whether base is the last element of a TempName or a RunName of the process with a TempOwner.
+// IsTempNameOf reports whether base is the last element of a TempName or a RunName of the process whose TempOwner is
+// owner.
 func IsTempNameOf(owner, base string) bool {
 	if len(owner) != len(tempOwner) || !IsTempName(base) {
 		return false
@@ -75,7 +76,7 @@ var tempNames = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:windtunnel-[a-z-]+-[0-9a-f]{16}|(?:wt|go)[0-9a-z]{11})$`)
 })
 
-// TempVariables returns the environment by which a process has a folder as its os.TempDir.
+// TempVariables returns the environment variables that make folder the os.TempDir of a process.
 func TempVariables(folder string) []string {
 	variables := []string{"TMPDIR=" + folder}
 	if runtime.GOOS == "windows" {

@@ -18,14 +18,14 @@ type Test struct {
 	Env            []string      // added to the environment of this process
 	Output         io.Writer     // gets the standard output and error
 	Timeout        time.Duration // the process is killed after computing or sleeping this long; 0: never
-	Temporary      string        // a TMPDIR that the caller makes and removes; empty: Run does
+	Temporary      string        // a TMPDIR that the caller makes and removes; if empty, Run does both
 
 	Sandbox Runner            // if nil, the process may reach real servers
 	Prepare func(*exec.Cmd)   // may change the command; may be nil
 	Started func(*os.Process) // may be nil
 }
 
-// A Runner is Run with a function that it calls when the command has started.
+// A Runner is like Run, and also calls started when the command has started.
 type Runner func(command *exec.Cmd, started func()) error
 
 // Ended is how the process of a Test has ended.

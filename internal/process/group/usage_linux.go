@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The fields of /proc/PID/stat, counted from the one after the name.
+// The positions of fields in /proc/PID/stat, counted from the field after the name.
 const stateField, groupField, userField, systemField, childUserField, childSystemField = 0, 2, 11, 12, 13, 14
 
 // UsageOf returns the state of a process group. The times include the children that its processes have waited for.

@@ -10,17 +10,19 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
-// The environment of a guard.
+// The environment variables of a guard process.
 const folderVariable, ownerVariable = "WINDTUNNEL_SWEEP_FOLDER", "WINDTUNNEL_SWEEP_OWNER"
 
-// hasGuard says that this program calls RunGuardIfAsked. Another one would run its main function in place of a guard.
+// hasGuard says that this program calls RunGuardIfAsked. A program that does not would run its main function when
+// started as a guard.
 var hasGuard bool
 
-// RunGuardIfAsked does not return in a process that [Guard] has started. Call it at the start of main or TestMain.
+// RunGuardIfAsked runs the guard and exits, if [Guard] has started this process. Otherwise it returns at once. Call it
+// at the start of main or TestMain.
 func RunGuardIfAsked() {
 	hasGuard = true
 	if owner := os.Getenv(ownerVariable); owner != "" {
-		_, _ = io.Copy(io.Discard, os.Stdin) // The input ends with the owner.
+		_, _ = io.Copy(io.Discard, os.Stdin) // The input ends when the owner exits.
 		claim{folder: os.Getenv(folderVariable), owner: owner}.sweepAfterEnd()
 		os.Exit(0)
 	}
@@ -62,7 +64,7 @@ func Guard(folder string) error {
 }
 
 // sweepAfterEnd is the work of a guard, which needs no lock to know that the owner has ended. It prints nothing: the
-// owner or the next command names what is left.
+// owner or the next command reports what is left.
 func (c claim) sweepAfterEnd() {
 	if len(c.sweep()) > 0 {
 		time.Sleep(time.Second) // Programs that were still dying may have written files.

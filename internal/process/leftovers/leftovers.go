@@ -1,4 +1,5 @@
-// Package leftovers removes the temporary folders of a command when it ends, and those of commands that were killed.
+// Package leftovers removes the temporary folders of a command when it ends, and the folders of commands that were
+// killed.
 //
 // The names that package group gives to temporary folders contain an owner, which is a random token of the process.
 // Before a command makes the first such folder, it claims the parent folder: it makes an owner folder there, and locks
@@ -40,11 +41,12 @@ type claim struct {
 var process struct {
 	sync.Mutex
 	claims map[string]claim // by folder
-	left   []error          // what has stayed of other owners
+	left   []error          // folders of other owners that could not be removed
 }
 
 // Track makes this process claim TMPDIR before it first uses a temporary name. Call it at the start of main, and call
-// sweep at the end. sweep removes the temporary folders that remain, and returns an error for each that has to stay.
+// sweep at the end. sweep removes the temporary folders that remain, and returns an error for each folder that it
+// cannot remove.
 func Track() (sweep func() []error) {
 	group.BeforeTempName(func(folder string) { claimOnce(folder) })
 	return func() []error {

@@ -22,8 +22,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestCommand is the process of the other tests. It makes folders, prints the name of a kept one, and ends with its
-// input.
+// TestCommand is the child process of the other tests. It makes folders, prints the name of a kept folder, and exits
+// when its input ends.
 func TestCommand(t *testing.T) {
 	kind := need.Arguments(t)[0]
 	sweep := Track()

@@ -1,7 +1,7 @@
 // Package memfile makes files that are in memory only, and values in them that processes share.
 //
-// [New] returns such a file, which a child process can inherit. [Share] returns a [Shared] value that lies in one.
-// Nothing is left of either when the processes that have it have ended, also if they were killed.
+// [New] returns such a file, which a child process can inherit. [Share] returns a [Shared] value that is stored in such
+// a file. Both disappear when the processes that use them have ended, even if they were killed.
 //
 // Both need Linux; other systems share a [Sparse] file. The package does not synchronize: processes that share a value
 // order their accesses themselves.

@@ -2,5 +2,5 @@
 
 package portable
 
-// On reports whether the search is the portable one.
+// On reports whether this is a portable build, whose search lacks the features that need Linux.
 const On = false

@@ -1,5 +1,5 @@
 // Package portable says whether this program searches without the features that need Linux: nodes, installed servers,
-// run servers and the firewall. It does on macOS and Windows, and with the build tag windtunnel_portable.
+// run servers and the firewall. That is so on macOS and Windows, and with the build tag windtunnel_portable.
 //
 // [On] selects the parts of the overlay and the way in which processes are isolated. What the portable search cannot do
 // is a [NeedsLinux], for which the command prints how to repeat the call in a container.
@@ -14,7 +14,7 @@ type NeedsLinux string
 
 func (why NeedsLinux) Error() string { return "needs Linux: " + string(why) }
 
-// Refused reports whether an error has a NeedsLinux.
+// Refused reports whether an error is or wraps a NeedsLinux.
 func Refused(err error) bool {
 	var why NeedsLinux
 	return errors.As(err, &why)

@@ -91,8 +91,8 @@ func filter() []syscall.SockFilter {
 		}...)
 	}
 	always(trap, changingCalls()...)
-	// Package os tries pidfdSendSignal on the starting thread, so that must not trap. A filter cannot read the
-	// operations of a ring or the flags of openat2; after this error, programs fall back to other calls.
+	// Package os tries pidfdSendSignal on the starting thread, so that call must not trap. A filter cannot read the
+	// operations of io_uring or the flags of openat2; after this error, programs fall back to other calls.
 	always(syscall.SockFilter{Code: finish, K: 0x50000 | uint32(syscall.ENOSYS)},
 		syscall.SYS_KILL, pidfdSendSignal, ioUringSetup, openat2)
 	ifWrites(syscall.SYS_OPENAT, 2)

@@ -15,8 +15,8 @@ const (
 	// maxRunTime is the real time after which a served run is given up. A served run lacks the runtime's monitor
 	// thread, so it cannot recover from a goroutine that spins, or blocks in a system call.
 	maxRunTime = 5 * time.Second
-	// maxFirstRunTime replaces maxRunTime for a test of which nothing is known. It is shorter than the time for which a
-	// monitor thread lets a system call block.
+	// maxFirstRunTime replaces maxRunTime for a test of which nothing is known. It is shorter than the time for which
+	// the runtime's monitor thread lets a system call block.
 	maxFirstRunTime = 250 * time.Millisecond
 
 	// The number of served runs of a binary, and of a test, at which the first audit takes place. An audit repeats a
@@ -24,7 +24,7 @@ const (
 	firstAudit, firstTestAudit = 8, 64
 	auditGrowth                = 8
 	maxAuditGap                = 1024 // served runs between two audits
-	maxConfirmed               = 256  // keys of failures that are remembered for a test; others are repeated each time
+	maxConfirmed               = 256  // failure keys remembered per test; runs with further keys are repeated each time
 )
 
 // tally is what the runs of a binary, or of one of its tests, have shown.
@@ -34,7 +34,7 @@ type tally struct {
 	obstacle          string // why the binary or test cannot be served; empty if no reason is known
 }
 
-// audit reports whether the latest served run is to be audited, and notes that.
+// audit reports whether the latest served run is to be audited, and if so records the audit.
 func (t *tally) audit(first int) bool {
 	due := t.served >= max(first, min(auditGrowth*t.audited, t.audited+maxAuditGap))
 	if due {
@@ -43,7 +43,8 @@ func (t *tally) audit(first int) bool {
 	return due
 }
 
-// binaryHistory is about the starts of a binary.
+// binaryHistory is what is known about the starts of a binary. A start is the initialization of the packages and
+// TestMain, up to the first test.
 type binaryHistory struct {
 	tally
 	startCPU  time.Duration // the total CPU time of the starts of all processes
@@ -52,7 +53,7 @@ type binaryHistory struct {
 	tests     map[string]*history
 }
 
-// history is about a test.
+// history is what is known about the runs of a test.
 type history struct {
 	tally
 	binary    *binaryHistory
@@ -60,8 +61,8 @@ type history struct {
 	confirmed map[string]bool
 }
 
-// servable reports whether the next run may be served. The first run of a binary never is: a new process finds the
-// obstacles of its start safely.
+// servable reports whether the next run may be served. The first run of a binary is never served, because a new process
+// can safely find out whether anything prevents sharing the start.
 func (h *history) servable() bool {
 	return h.binary.processes > 0 && h.binary.obstacle == "" && h.obstacle == "" && !h.long
 }
@@ -94,7 +95,7 @@ func (p *Pool) history(test Test) *history {
 	return b.tests[test.Pattern]
 }
 
-// Observe learns from a run in a new process, which has taken some CPU time in all.
+// Observe records a run in a new process. cpu is the total CPU time of the process.
 func (p *Pool) Observe(test Test, results shm.Results, cpu time.Duration) {
 	if results.Started == 0 {
 		return
@@ -126,7 +127,7 @@ func (p *Pool) NeedsRepeat(test Test, key string) bool {
 	return ofBinary || ofTest || key != "" && !h.confirmed[key]
 }
 
-// Confirm notes that a new process has repeated a served run with the key of a failure.
+// Confirm records that a new process has reproduced the failure of a served run, which has the given key.
 func (p *Pool) Confirm(test Test, key string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -15,8 +15,8 @@ import (
 const (
 	maxIdleBytes = 640 << 20 // the memory of all idle servers together; a single server may exceed it
 	serverBytes  = 20 << 20  // the memory that a server needs beside the heap of its start
-	maxDemands   = 4096      // starts whose requests are remembered
-	maxUnused    = 2000      // a server unused for this many requests ends if another serves its binary
+	maxDemands   = 4096      // number of starts whose requests are remembered
+	maxUnused    = 2000      // a server unused for this many requests ends if another server has its binary
 )
 
 // Pool has the run servers of one build. The zero value is ready, and safe for concurrent use. Close it.
@@ -47,7 +47,8 @@ type pooled struct {
 	used  int // Pool.now at the server's latest run; 0 if the server is not started
 }
 
-// Serve makes a run in a server. After an error, which is ErrNoServer or a StoppedError, the run needs a new process.
+// Serve executes a run in a server. After an error, which is ErrNoServer or a StoppedError, the run needs a new
+// process.
 func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error) {
 	s, limit := p.take(r)
 	if s == nil {
@@ -86,7 +87,7 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error
 	return response, nil
 }
 
-// discard closes a server that has failed, and has the cause noted, unless the search was interrupted.
+// discard closes a server that has failed. Unless the search was interrupted, it calls note to record the cause.
 func (p *Pool) discard(ctx context.Context, s *pooled, test Test, note func(*history)) {
 	s.close()
 	p.mu.Lock()
@@ -96,7 +97,7 @@ func (p *Pool) discard(ctx context.Context, s *pooled, test Test, note func(*his
 	}
 }
 
-// take returns an idle server, one that is to be started, or nil, and the time limit of its run.
+// take returns a server and the time limit of its run. The server is idle, or still has to be started, or is nil.
 func (p *Pool) take(r Request) (*pooled, time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -161,7 +162,7 @@ func (p *Pool) idleBytes() (sum uint64) {
 	return sum
 }
 
-// Exclude gives all further runs of a test new processes.
+// Exclude makes all further runs of a test use new processes.
 func (p *Pool) Exclude(test Test, reason string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -169,7 +170,7 @@ func (p *Pool) Exclude(test Test, reason string) {
 	h.obstacle = cmp.Or(h.obstacle, reason)
 }
 
-// Close ends the idle servers, and the others after their runs. They also end when this process does.
+// Close ends the idle servers now, and the busy servers after their runs. Servers also end when this process does.
 func (p *Pool) Close() {
 	p.mu.Lock()
 	idle := p.idle

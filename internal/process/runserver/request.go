@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// Options say how a run shares its start. With the zero value, the run is a new process whose start follows its seed.
+// Options say how a run shares its start: the initialization of the packages and TestMain. With the zero value, the run
+// is a new process whose start is determined by the run's seed.
 type Options struct {
 	// CommonStart gives the start the seed 0. The seed of the run then applies from the first test on.
 	CommonStart bool
@@ -26,8 +27,8 @@ type Options struct {
 	Twin bool
 
 	Pool        *Pool  // may be nil
-	NewProcess  bool   // Pool only learns from the run
-	ReportsStop bool   // The caller gets a StoppedError, instead of the run of a new process.
+	NewProcess  bool   // the run uses a new process; Pool only observes it
+	ReportsStop bool   // If a served run stops, return a StoppedError instead of retrying in a new process.
 	Obstacle    string // why the test cannot be served, if the caller knows a reason
 }
 
@@ -35,7 +36,7 @@ type Options struct {
 type Report struct {
 	Preempted bool // see Options.Preempts
 	Served    bool
-	Shareable bool // the start has had no obstacle
+	Shareable bool // nothing in the start prevents sharing it
 	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock that the rest of the run
 	// does.
 	StartUsesClock, TestUsesClock bool
@@ -86,7 +87,7 @@ func (StoppedError) Error() string { return "the run server has stopped the run"
 
 var errTooLong = errors.New("a run has taken too long")
 
-// obstacleError ends a server, or a run in it.
+// obstacleError is a reason why a server cannot serve. It ends the server, or a run in it.
 type obstacleError shm.Obstacle
 
 func (e obstacleError) Error() string { return obstacleTexts[shm.Obstacle(e)] }

@@ -22,7 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/memfile"
 )
 
-// server is the process of a run server. It makes one run at a time. Close it, also if start has failed.
+// server is the process of a run server. It executes one run at a time. Close it, even if start has failed.
 type server struct {
 	command          *exec.Cmd
 	wall             firewall.Firewall
@@ -112,7 +112,7 @@ func (s *server) await(ctx context.Context, limit time.Duration) (output []byte,
 	return output, nil
 }
 
-// awaitMetered is await, which sets stopped if the limit is exceeded.
+// awaitMetered is like await, and also sets stopped if the limit is exceeded.
 func (s *server) awaitMetered(ctx context.Context, limit time.Duration) ([]byte, error) {
 	// Start measuring only after a quarter of the limit, because reading the CPU time takes longer than most runs.
 	leader, early := s.command.Process.Pid, make(chan time.Duration, 1)
@@ -134,7 +134,7 @@ func (s *server) awaitMetered(ctx context.Context, limit time.Duration) ([]byte,
 	return output, err
 }
 
-// run makes one run.
+// run executes one run.
 func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Response, error) {
 	if s.results.Start.Clock != 0 && r.ClockShift != s.clockShift {
 		return Response{}, errors.New("it reads the clock only in some runs")
@@ -160,7 +160,8 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 	}, r.Read(s.memory.File)
 }
 
-// usage returns the state of the process that makes the runs, which is a child of the server if it has one.
+// usage returns the state of the process that executes the runs. That is the server's child if it has a child, and
+// otherwise the server itself.
 func (s *server) usage(server int) group.Usage {
 	return group.UsageOf(cmp.Or(int(atomic.LoadUint64(&s.memory.Value.Server.Pid)), server))
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Only a process within a new network namespace can bring up its loopback interface. So this program starts itself
-// there under the name helper, and then replaces itself by the command.
+// there as a helper, under the name in the constant helper, and then replaces itself by the command.
 const helper, self = "windtunnel-sandbox", "/proc/self/exe"
 
 // hasHelper says that this program has called RunHelperIfAsked. A program that has not, such as a test binary, would
@@ -35,7 +35,7 @@ func RunHelperIfAsked() {
 	os.Exit(0)
 }
 
-// runHelper prepares the namespace and executes a path with its arguments, if there is one.
+// runHelper prepares the namespace, and then executes command unless it is empty.
 func runHelper(command []string) error {
 	if err := raiseLoopback(); err != nil || len(command) == 0 {
 		return err

@@ -5,7 +5,8 @@
 // [firewall.Firewall], which blocks the Unix sockets of other programs. Where the system forbids namespaces, the
 // command shares the machine's ports, and the firewall blocks the rest, too.
 //
-// The portable search has neither. There, the command must be built with the overlay, whose guard is then turned on.
+// The portable search, as on macOS and Windows, has neither a namespace nor a firewall. There, the command must be
+// built with the overlay, whose guard is then turned on.
 //
 //simvet:outside it runs other processes
 package sandbox
@@ -21,7 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// Check returns why a Sandbox without Outside starts no command on this system, or nil if it does.
+// Check returns why this system cannot run a command in a Sandbox without Outside, or nil if it can.
 func Check() error {
 	if portable.On {
 		return nil
@@ -38,8 +39,8 @@ type Sandbox struct {
 	SharesNetwork bool
 }
 
-// Run is a [group.Runner]. The sockets that the command and its descendants create work as usual. If the error is no
-// *exec.ExitError, the command may not have run.
+// Run is a [group.Runner]. The sockets that the command and its descendants create work as usual. If the error is not
+// an *exec.ExitError, the command may not have run.
 func (s Sandbox) Run(command *exec.Cmd, started func()) error {
 	wall := firewall.Firewall{Outside: s.Outside}
 	wall.Watch(s.Writes)

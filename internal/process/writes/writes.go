@@ -1,8 +1,8 @@
 // Package writes has the rule for the files that the processes of one run may change, and the record of what they have
 // tried. On Linux, package firewall enforces the rule. Elsewhere the guard in the overlay does.
 //
-// The rule is a list of zones, which package sourcetree chooses. The record decides what becomes of a run, and not the
-// result of its test: a test may ignore the error of a refused write, or may fail only because of it.
+// The rule is a list of zones, which package sourcetree chooses. The record, rather than the result of the test,
+// decides how a run is judged: a test may ignore the error of a refused write, or may fail only because of it.
 //
 //simvet:outside it describes real processes
 package writes
@@ -25,8 +25,9 @@ const Unreadable = "a file whose name cannot be read"
 // A Monitor collects the Record of a run. It is safe for concurrent use. A nil Monitor allows every change.
 type Monitor struct {
 	Zones shm.Zones // The run may also change its own TMPDIR.
-	// Copyable has the closed folders that another process of the run could get a copy of. A hard link to one of their
-	// files is refused. A hard link to any other closed file fails as if it crossed file systems; see Record.Declined.
+	// Copyable has the closed (write-protected) folders that another process of the run could get a copy of. A hard
+	// link to one of their files is refused. A hard link to any other closed file fails as if it crossed file systems;
+	// see Record.Declined.
 	Copyable []string
 	// RestartsCalls asks the firewall to restart the calls that a signal interrupts while they wait for its decision.
 	// That needs ptrace, so it is only for a test that has failed with Record.WasInterrupted.
@@ -92,7 +93,7 @@ func (m *Monitor) Interrupt() {
 // Refuse notes a refusal. Call it before the process learns of the refusal.
 func (m *Monitor) Refuse(path string) { m.RefuseChild(path, "") }
 
-// RefuseChild is Refuse for a child process of the test, which runs a program with some name.
+// RefuseChild is like Refuse, for a child process of the test. child is the name of its program.
 func (m *Monitor) RefuseChild(path, child string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -105,8 +106,9 @@ func (m *Monitor) RefuseChild(path, child string) {
 	}
 }
 
-// AtRefusal has f called at the first refusal, while the call waits. What the run has reported by then cannot follow
-// from the refusal. f must not use the monitor, and has returned once IsRefused is true.
+// AtRefusal arranges for f to be called at the first refusal, while the refused system call still waits. So what the
+// run has reported by then cannot be a consequence of the refusal. f must not use the monitor, and has returned once
+// IsRefused is true.
 func (m *Monitor) AtRefusal(f func()) {
 	if m == nil {
 		return

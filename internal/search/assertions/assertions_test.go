@@ -113,7 +113,7 @@ func TestRunsAreCountedAndWhatNeverHeldIsListed(t *testing.T) {
 	require.Empty(t, Describe(nil, 3))
 }
 
-// This test's own binary has the one library, and not the other.
+// This test's own binary links only one of the two assertion libraries.
 func TestALogHasTheWholeLinesOfItsProcess(t *testing.T) {
 	need.Linux(t)
 	assert.Sometimes(false, "in this test")

@@ -80,7 +80,7 @@ func (b *Binaries) Declared(others ...string) ([]Declared, error) {
 		if !strings.HasSuffix(file, ".go") {
 			continue
 		}
-		if text, err := os.ReadFile(file); err == nil { // generated files may no longer exist
+		if text, err := os.ReadFile(file); err == nil { // generated files may have been removed
 			all = append(all, declaredIn(file, text)...)
 		}
 	}

@@ -48,7 +48,7 @@ var libraries = []library{
 	{"github.com/antithesishq/antithesis-sdk-go/assert", "ANTITHESIS_SDK_LOCAL_OUTPUT", 2, parseAntithesis},
 }
 
-// kindOf returns the kind of assertion that a function of a library makes, or nothing. Antithesis has variants such as
+// kindOf returns the kind of assertion that a function of a library makes, or "". Antithesis has variants such as
 // AlwaysLessThan and SometimesAll.
 func kindOf(function string) string {
 	for _, kind := range []string{alwaysOrUnreachable, always, sometimes, reachable, unreachable} {

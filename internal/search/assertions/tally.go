@@ -28,18 +28,18 @@ type Count struct {
 // Demanded reports whether the assertion must hold in some run.
 func (c Count) Demanded() bool { return demanded(c.Kind) }
 
-// Forbidden reports whether no run may come to the assertion.
+// Forbidden reports whether reaching the assertion fails a run.
 func (c Count) Forbidden() bool { return c.Kind == unreachable }
 
-// IsPlaceholder reports whether c has not run, while one of the others has run at the same position. The name of c is
-// then only the source expression that computes the name of the other count.
+// IsPlaceholder reports whether c has not run, while a count in others has run at the same position. The name of c is
+// then only the source expression that computes the name of that count.
 func (c Count) IsPlaceholder(others []Count) bool {
 	return !c.Ran && c.File != "" && slices.ContainsFunc(others, func(other Count) bool {
 		return other.Ran && other.Kind == c.Kind && other.File == c.File && other.Line == c.Line
 	})
 }
 
-// Split separates the assertions that must hold in some run from the others.
+// Split separates the assertions that must hold in some run from all other assertions.
 func Split(counts []Count) (demanded, others []Count) {
 	for _, c := range counts {
 		if c.Demanded() {
@@ -87,7 +87,7 @@ func (t *Tally) Add(reports []overlay.Assertion) {
 	}
 }
 
-// Counts returns the assertions that ran and those that are only declared, by name.
+// Counts returns the assertions that ran and the assertions that are only declared, sorted by name.
 func (t *Tally) Counts(declared []Declared) []Count {
 	t.mu.Lock()
 	defer t.mu.Unlock()

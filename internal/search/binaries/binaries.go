@@ -21,7 +21,7 @@ import (
 type Recipe struct {
 	Overlay overlay.Overlay
 	Flags   []string // of go build, without -overlay
-	Tests   bool     // the binaries are those of go test -c
+	Tests   bool     // the binaries are test binaries, built by go test -c
 	Vetted  bool     // a build also runs go vet, which a kept binary must have passed
 }
 
@@ -32,7 +32,7 @@ type Target struct {
 	Binary  string // the path at which the caller needs it
 }
 
-// A Batch has some targets while they are built. The nil Batch links every binary.
+// A Batch tracks some targets while they are built. A nil Batch links every binary.
 type Batch struct {
 	recipe Recipe
 	cache  string
@@ -101,7 +101,7 @@ func (b *Batch) Keep(ctx context.Context) {
 	}
 }
 
-// entryOf returns the entry of the cache for a target. It has only the latest binary, so edits do not fill the cache.
+// entryOf returns the cache entry for a target. An entry holds only the latest binary, so edits do not fill the cache.
 func (b *Batch) entryOf(t Target) string {
 	r := b.recipe
 	name := digest(t.Folder, t.Package, r.Flags, r.Tests, r.Vetted, r.Overlay.Toolchain.Version)

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// A module has a package whose test binary prints what has gone into it.
+// A module has a package whose test binary prints the inputs that it was built from.
 type module struct {
 	t             *testing.T
 	folder, cache string
@@ -50,7 +50,7 @@ func (m *module) write(name, text string) string {
 	return path
 }
 
-// writeIndirect changes a dependency in a way that leaves the packages above it as they are.
+// writeIndirect changes a dependency without changing the compiled packages that import it.
 func (m *module) writeIndirect(text string) {
 	m.write("c/c.go", fmt.Sprintf("package c\n//go:noinline\nfunc Text() string { return %q }", text))
 }
@@ -60,7 +60,8 @@ func (m *module) addToGOFLAGS(flag string) {
 	*flags = string(gotool.Defaults(*flags).Plus(flag))
 }
 
-// build returns what the binary prints, and whether it was linked. It calls before, if any, between key and link.
+// build returns what the binary prints, and whether it was linked. It calls before, unless it is nil, after the key is
+// computed and before the binary is linked.
 func (m *module) build(before func()) (printed string, isLinked bool) {
 	ctx, binary := m.t.Context(), filepath.Join(m.t.TempDir(), "m.test.exe")
 	batch := Restore(ctx, m.cache, m.recipe, Target{m.folder, "m", binary})

@@ -17,7 +17,7 @@ import (
 // An entry is a folder with one binary, whose name is its key and its checksum. A search runs its own link or copy of
 // the binary, so other searches may replace or remove the entry at any time.
 
-// restore puts the binary of an entry at a path, if it has a key and is intact.
+// restore puts the binary of an entry at a path, if the binary has the given key and is intact.
 func restore(entry, key, binary string) bool {
 	files, _ := os.ReadDir(entry) // The entry may not exist.
 	if len(files) != 1 || !strings.HasPrefix(files[0].Name(), key) {

@@ -31,7 +31,7 @@ type listed struct {
 
 const listedFields = "ImportPath,ForTest,Match,BuildID,DefaultGODEBUG,Deps,Standard,Incomplete,CgoLDFLAGS,CgoPkgConfig"
 
-// keys returns the key of each target, or "" for one that cannot be kept. It runs go list once for each module.
+// keys returns the key of each target, or "" for a target that cannot be cached. It runs go list once for each module.
 func (r Recipe) keys(ctx context.Context, targets []Target) []string {
 	keys := make([]string, len(targets))
 	if len(targets) == 0 {
@@ -61,8 +61,8 @@ func (r Recipe) keys(ctx context.Context, targets []Target) []string {
 	return keys
 }
 
-// linker returns a hash of the linker, and of those of its settings that no build ID has. It is not ok if no binary can
-// be kept with these settings.
+// linker returns a hash of the linker, and of the linker settings that no build ID covers. ok is false if no binary can
+// be cached with these settings.
 func (r Recipe) linker(ctx context.Context, folder string) (hash string, ok bool) {
 	text, err := gotool.Output(r.Overlay.Command(ctx, folder,
 		"env", "-json", "GOROOT", "GOTOOLDIR", "GO_EXTLINK_ENABLED", "CC", "CXX", "CGO_LDFLAGS"))
@@ -110,8 +110,8 @@ func (r Recipe) list(ctx context.Context, folder string, patterns []string) grap
 	return g
 }
 
-// buildIDs returns the build IDs of all packages in the program or the test binary of a pattern. It is not ok if they
-// do not cover the binary.
+// buildIDs returns the build IDs of all packages in the program or the test binary of a pattern. ok is false if they do
+// not cover all inputs of the binary.
 func (g graph) buildIDs(pattern string, tests bool) (ids []string, ok bool) {
 	if len(g.matches[pattern]) != 1 {
 		return nil, false

@@ -118,7 +118,7 @@ func TestMarkdownHasRunsFailuresAndMissingCoverage(t *testing.T) {
 	require.NoError(t, mixed().Report().Markdown(&b))
 	page := b.String()
 	require.Contains(t, page, "# windtunnel sim: FAILED\n")
-	var rows [][]string // of the table, its head first
+	var rows [][]string // the rows of the table, header first
 	for line := range strings.Lines(page) {
 		if cells, ok := strings.CutPrefix(strings.TrimSpace(line), "| "); ok {
 			rows = append(rows, strings.Split(strings.TrimSuffix(cells, " |"), " | "))

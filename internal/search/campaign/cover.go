@@ -17,7 +17,8 @@ import (
 
 const (
 	module = "github.com/windtunnel/windtunnel"
-	// sourceVariable is set for a process that has counters, to the folder of the source that it was built from.
+	// sourceVariable is set for a process that has coverage counters. Its value is the source folder that the binary
+	// was built from.
 	sourceVariable = "WINDTUNNEL_COVERED_SOURCE"
 	// saveCoverageEvery is longer than the interval for saving run counts, since writing a profile runs the go command.
 	saveCoverageEvery = 10 * time.Second

@@ -19,8 +19,8 @@ type guidedRun struct {
 	} `json:"plan"`
 }
 
-// DescribeGuided reads the guided.jsonl that a folder may have stored, and says what it holds and how to run that.
-// Without the file the text is empty. No search starts from these runs, and none changes the file.
+// DescribeGuided reads the file guided.jsonl in a folder, and describes the runs in it and how to repeat them. It
+// returns "" if there is no such file. No search starts from these runs, or changes the file.
 func DescribeGuided(folder string) (string, error) {
 	path := filepath.Join(folder, "guided.jsonl")
 	text, err := os.ReadFile(path)

@@ -17,7 +17,7 @@ import (
 // interruptedFolder is the variable that names the folder of the program that is interrupted.
 const interruptedFolder = "WINDTUNNEL_TEST_FILES"
 
-// writeAll writes what commands leave for the next one: a result and a failure.
+// writeAll writes the files that a command leaves for the next command: a result and a failure.
 func writeAll(t *testing.T, folder, version string) {
 	t.Helper()
 	require.NoError(t, outfile.Write(filepath.Join(folder, "results.txt"), []byte(version)))
@@ -28,7 +28,8 @@ func writeAll(t *testing.T, folder, version string) {
 	require.NoError(t, err)
 }
 
-// A command may be killed between any two writes. The next one finds each file as it was before, or as it is after.
+// A command may be killed between any two writes. The next command finds either the old or the new version of each
+// file.
 func TestFilesAreWholeWhereverACommandIsKilled(t *testing.T) {
 	if folder := os.Getenv(interruptedFolder); folder != "" {
 		writeAll(t, folder, "new")

@@ -16,7 +16,7 @@ type Quiet struct {
 	mu        sync.Mutex
 	scenarios []learned
 	index     map[string]int
-	last      int // the scenario whose turn was last
+	last      int // index of the scenario that had the last turn
 	choices   int // calls of PreferNovel
 }
 
@@ -24,7 +24,7 @@ type Quiet struct {
 type learned struct {
 	seen       map[feature]int // the number of runs that had each feature
 	singletons int             // features that only one run has had
-	steps      uint64          // of all runs
+	steps      uint64          // total steps of all runs
 	novelty    planner.Novelty
 	runs       int
 }
@@ -88,7 +88,7 @@ func (q *Quiet) Saw(ran explore.Ran) (done bool) {
 	return !slices.ContainsFunc(q.scenarios, q.continues)
 }
 
-// quietRuns returns the number of runs since the last one that had something new.
+// quietRuns returns the number of runs since the last run that had a new feature.
 func (l *learned) quietRuns() int { return l.runs - l.novelty.Last }
 
 // expectedNovelty returns the Good-Turing estimate of the number of new features in the next run, divided by the
@@ -97,7 +97,7 @@ func (l *learned) expectedNovelty() float64 { return float64(l.singletons+1) / f
 
 func (q *Quiet) continues(l learned) bool { return q.limit == 0 || l.quietRuns() < q.limit }
 
-// Choose is explore.Campaign.Choose: the scenarios that are not quiet take turns.
+// Choose implements explore.Campaign.Choose: the scenarios that are not quiet take turns.
 func (q *Quiet) Choose(open []int) int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -133,7 +133,7 @@ func (q *Quiet) nextTurn(open []int) int {
 	return -1
 }
 
-// Novelty returns when the runs of all scenarios had something new.
+// Novelty returns, summed over all scenarios, the record of when runs had new features.
 func (q *Quiet) Novelty() (sum planner.Novelty) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

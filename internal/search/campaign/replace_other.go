@@ -9,7 +9,7 @@ import (
 	"os/exec"
 )
 
-// replaceProcess runs a program with the arguments and the console of this one, and returns its exit code.
+// replaceProcess runs a program with the arguments and the console of this process, and returns its exit code.
 func replaceProcess(binary string, environment []string) (int, error) {
 	// No signals are forwarded, because the child gets interrupts from the console.
 	command := exec.CommandContext(context.Background(), binary, os.Args[1:]...)

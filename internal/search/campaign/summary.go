@@ -39,7 +39,7 @@ func Summary(out io.Writer, r Result) {
 	conclude(out, r)
 }
 
-// conclude prints the account, the failures and the totals, and then the verdict unless the totals show it.
+// conclude prints how the runs have ended, the failures and the totals, and then the verdict unless the totals show it.
 func conclude(out io.Writer, r Result) {
 	a := r.Account()
 	for _, line := range a.Lines() {

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// contextLines is the number of unchanged lines before and after changed ones.
+// contextLines is the number of unchanged lines shown before and after changed lines.
 const contextLines = 1
 
 // change is a run of changed lines with their context.
@@ -27,7 +27,7 @@ type diffLine struct {
 	text string
 }
 
-// changesOf compares the files of a build overlay with those that they replace.
+// changesOf compares the files of a build overlay with the files that they replace.
 func changesOf(root, overlay string) ([]change, error) {
 	text, err := os.ReadFile(overlay)
 	if err != nil {
@@ -107,7 +107,8 @@ func diff(before, after []string) []diffLine {
 	return lines
 }
 
-// hunks returns the changed lines of a file with their context. It leaves out the imports, which follow from the rest.
+// hunks returns the changed lines of a file with their context. It leaves out changes of the imports, which follow from
+// the other changes.
 func hunks(file string, lines []diffLine) []change {
 	code := 0
 	if first := slices.Index(lines, diffLine{' ', "import ("}); first >= 0 {

@@ -79,7 +79,8 @@ func (c Clone) mutant(f Fault) (mutate.Mutant, error) {
 	return m, nil
 }
 
-// build compiles the player into a folder, with an overlay unless that is empty.
+// build compiles the player, the command that runs the simulations, into a folder. It uses overlay unless that is
+// empty.
 func (c Clone) build(ctx context.Context, overlay, folder, name string, flags ...string) (player, error) {
 	p := player{path: filepath.Join(folder, name)}
 	if runtime.GOOS == "windows" {

@@ -1,4 +1,4 @@
-// Package demo shows the simulator at work on one of the nine faults with which the project began.
+// Package demo shows the simulator at work on one of nine known bugs, called faults here; SCENARIOS.md lists them.
 //
 // For a fault, [Clone.Show] reintroduces its mutant by a build overlay, searches its scenario until the invariant
 // breaks, shrinks the failure, reports it, replays the failure file in another process, and runs the same seed and the

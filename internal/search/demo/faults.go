@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// Fault is one of the nine faults, and what catches it.
+// Fault is one of the nine bugs that the demo can reintroduce, with the invariant that catches it.
 type Fault struct {
 	Name     string // "F4"
 	Title    string // the original fault
-	Analogue bool   // the original was a missing method, which cannot be reintroduced: the mutants have its effect
+	Analogue bool   // the original bug was a missing method, so the mutants only imitate its effect
 	Scenario string
 	// Mutants reintroduce the fault. The demo shows the first.
 	Mutants []Mutant

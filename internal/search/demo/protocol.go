@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// Request is the only argument of the player, as JSON. Exactly one of Search, Replay and Rerun is set.
+// Request is the only argument of the player, the command that runs the demo's simulations, as JSON. Exactly one of
+// Search, Replay and Rerun is set.
 type Request struct {
 	Search *SearchRequest `json:",omitempty"`
 	Replay string         `json:",omitempty"` // a failure file whose recorded choices to run
@@ -42,7 +43,7 @@ type Search struct {
 	Runs    int
 	Virtual time.Duration // simulated time of all runs
 	Done    bool          // the last run broke the invariant
-	Seed    uint64        // of that run
+	Seed    uint64        // the seed of that run
 }
 
 // Shrink is the progress of shrinking, in non-default choices.
@@ -60,7 +61,7 @@ type Run struct {
 	TraceHash uint64
 }
 
-// player is a built player, and the entries of the environment that activate its mutant.
+// player is a built binary of the player, with the environment entries that activate its mutant.
 type player struct {
 	path string
 	env  []string

@@ -13,7 +13,7 @@ import (
 
 const (
 	columns = 80
-	indent  = "   " // of the lines of a step
+	indent  = "   " // for the lines of a step
 
 	// logEvery is how often progress is printed where a line cannot be rewritten.
 	logEvery = 5 * time.Second

@@ -18,12 +18,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// member answers like a member of a cluster, as far as a commit needs it. One that is cut off from the others refuses
-// calls that require a leader, and does not answer those that do not.
+// member is a fake member of an etcd cluster, with as much behavior as a commit needs. A member that is cut off from
+// the cluster refuses calls that require a leader, and does not respond to other calls.
 type member struct {
 	etcdserverpb.UnimplementedKVServer
 	cutOff  bool
-	stalled atomic.Bool // its disk hangs: it accepts every call, and responds to none
+	stalled atomic.Bool // its disk hangs: it accepts every call, but never responds
 	calls   atomic.Int32
 }
 

@@ -18,15 +18,15 @@
 //
 // etcd accepts 128 operations and 1.5 MiB in a transaction by default. A larger commit is first written to the redo
 // keys. One transaction then names these in the version: from there on the commit is in effect. After that its records
-// are written, in several transactions. If its owner dies meanwhile, the next one finishes that when it claims the
-// ledger.
+// are written, in several transactions. If its owner dies meanwhile, the next owner writes the remaining records when
+// it claims the ledger.
 //
 // # What etcd promises
 //
-// A transaction that was acknowledged survives the loss of a minority of the members. One that was not acknowledged may
-// have had an effect, or may still have one: the client of etcd does not repeat it, and the gate does. A lease lasts at
-// least as long as was asked for, by the clock of the member that leads the cluster, and longer when another member
-// begins to lead.
+// A transaction that was acknowledged survives the loss of a minority of the members. A transaction that was not
+// acknowledged may have taken effect, or may still do so. etcd's client does not repeat it; the gate does. A lease
+// lasts at least as long as was asked for, by the clock of the member that leads the cluster, and longer when another
+// member begins to lead.
 //
 // etcd keeps every version of a key until its history is compacted, and by default accepts no more writes at 2 GiB. The
 // owner compacts it every five minutes, as Kubernetes does, for the whole cluster. It does so earlier after 64 MiB,
@@ -58,12 +58,12 @@ import (
 
 const (
 	callTimeout = 3 * time.Second
-	// The maximum of one transaction, within the defaults of etcd.
+	// The limits of one transaction, within the defaults of etcd.
 	maxOperations = 100
 	maxBytes      = 1 << 20
 	// maxPart is the size of the parts of a large record or commit.
 	maxPart = 512 << 10
-	// A ledger is read in pages. The first has this many records, and later ones about pageBytes.
+	// A ledger is read in pages. The first page has firstPage records, and later pages have about pageBytes.
 	firstPage = 64
 	maxPage   = 4096
 	pageBytes = 2 << 20
@@ -78,7 +78,7 @@ type Config struct {
 	Prefix         string   // of all keys; "" is "windtunnel"
 	TLS            *tls.Config
 	User, Password string
-	Log            *slog.Logger // gets failures that no call returns, such as of a compaction; nil: slog.Default
+	Log            *slog.Logger // gets failures that no call returns, such as a failed compaction; nil: slog.Default
 }
 
 // Parse reads "etcd://HOST:PORT,HOST:PORT/PREFIX".
@@ -148,7 +148,7 @@ func Open(c Config) (*Ledger, error) {
 }
 
 // Close closes the connections.
-func (l *Ledger) Close() error { return l.client.Close() } //nolint:wrapcheck // nothing to add
+func (l *Ledger) Close() error { return l.client.Close() } //nolint:wrapcheck // the error needs no context
 
 // Claim implements ledger.Ledger.
 func (l *Ledger) Claim(ctx context.Context) (uint64, error) {
@@ -277,7 +277,7 @@ func (l *Ledger) Commit(ctx context.Context, token uint64, changes []ledger.Chan
 	return l.commitLarge(ctx, changes)
 }
 
-// errLate means that a commit must be repeated, because an earlier one took effect late.
+// errLate means that a commit must be repeated, because an earlier commit took effect late.
 var errLate = errors.New("ledger: etcd: an earlier commit took effect late")
 
 // write replaces the version and does some operations, if this process still owns the ledger.
@@ -287,7 +287,7 @@ func (l *Ledger) write(ctx context.Context, next version, operations []clientv3.
 		if done || err != nil {
 			return err
 		}
-		// Another process owns the ledger, or an earlier transaction of this one has arrived late.
+		// Another process owns the ledger, or an earlier transaction of this process has arrived late.
 		current, err := l.readVersion(ctx)
 		if err != nil {
 			return err
@@ -400,7 +400,7 @@ func (l *Ledger) Lease(
 	}
 }
 
-// takeLease writes who leads, unless there is somebody already.
+// takeLease writes the name of the leader to key, unless there is a leader already.
 func (l *Ledger) takeLease(ctx context.Context, key, name string, length time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()

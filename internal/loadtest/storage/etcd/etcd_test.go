@@ -35,7 +35,7 @@ func (c cluster) open(t *testing.T, prefix string) *Ledger {
 	return l
 }
 
-// claim waits until the cluster answers.
+// claim claims the ledger, and retries until the cluster responds.
 func claim(t *testing.T, l *Ledger) (token uint64) {
 	require.Eventually(t, func() bool {
 		var err error
@@ -66,7 +66,7 @@ func checkRestored(t *testing.T, l *Ledger) {
 	require.ErrorIs(t, commit(), ledger.ErrFenced)
 }
 
-// Whatever a commit reported when the member was lost, repeating it is right, and nothing that was reported is lost.
+// Whatever a commit reported when the member was lost, it is safe to repeat, and no acknowledged commit is lost.
 func TestALedgerSurvivesTheLossOfAMember(t *testing.T) {
 	need.RealTime(t)
 	c := start(t)
@@ -92,7 +92,8 @@ func TestALedgerSurvivesTheLossOfAMember(t *testing.T) {
 	require.ErrorIs(t, l.Commit(t.Context(), token, nil), ledger.ErrFenced, "also a commit without changes")
 }
 
-// A large commit is in effect once the version names it. The next owner writes what its owner could not.
+// A large commit is in effect once the version names it. The next owner writes the records that the previous owner
+// could not.
 func TestTheNextOwnerFinishesALargeCommit(t *testing.T) {
 	need.RealTime(t)
 	c := start(t)

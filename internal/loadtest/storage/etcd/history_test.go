@@ -17,15 +17,15 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 )
 
-// simulated is as much of etcd as these tests need. It accepts every transaction.
+// simulated is a fake etcd client with as much behavior as these tests need. It accepts every transaction.
 type simulated struct {
 	clientv3.KV
-	records  []string // of Get, in order
-	maxPage  int64    // a greater one takes too long
+	records  []string // the records that Get returns, in order
+	maxPage  int64    // a request for a larger page times out
 	pages    int
 	revision int64
 	history  map[int64]int // bytes by revision
-	refusal  error         // of Compact
+	refusal  error         // the error that Compact returns
 }
 
 func (s *simulated) open() *Ledger {
@@ -74,7 +74,7 @@ func (s *simulated) size() (sum int) {
 	return sum
 }
 
-// transaction is one of simulated.
+// transaction is a transaction of the simulated etcd.
 type transaction struct {
 	clientv3.Txn
 	s *simulated

@@ -34,7 +34,7 @@ func parseVersion(text string) (v version, err error) {
 	return v, nil
 }
 
-// operations returns the operations of a commit, and whether one transaction can have them.
+// operations returns the operations of a commit, and whether they fit in one transaction.
 func (l *Ledger) operations(changes []ledger.Change) (out []clientv3.Op, fits bool) {
 	size := 0
 	for _, c := range lastOfEach(changes) {
@@ -90,7 +90,7 @@ func (s *savedChange) Fields(c *wire.Coder) {
 
 func (l *Ledger) redo(n uint64) string { return fmt.Sprintf("%sredo/%08x", l.prefix, n) }
 
-// commitLarge writes a commit that no single transaction can have.
+// commitLarge writes a commit that does not fit in a single transaction.
 func (l *Ledger) commitLarge(ctx context.Context, changes []ledger.Change) error {
 	var saved savedChanges
 	for _, c := range lastOfEach(changes) {

@@ -15,7 +15,7 @@ import (
 )
 
 // killer kills one member after the other while the ledger is in use: at every third call, the member that is down
-// starts again, and the next one is killed beside the call.
+// starts again, and the next member is killed concurrently with the call.
 type killer struct {
 	cluster
 	t     *testing.T
@@ -41,7 +41,7 @@ func (k *killer) beside(call func() error) error {
 	return err
 }
 
-// next starts the member that is down, and returns the one to kill now.
+// next starts the member that is down, and returns the member to kill now.
 func (k *killer) next() *etcdcluster.Member {
 	if k.kills > 0 {
 		down := k.Members[(k.kills-1)%len(k.Members)]
@@ -52,7 +52,7 @@ func (k *killer) next() *etcdcluster.Member {
 	return k.Members[(k.kills-1)%len(k.Members)]
 }
 
-// repeat repeats a call as a gate does: until there is an answer, or another process owns the ledger.
+// repeat repeats a call as a gate does: until there is a response, or another process owns the ledger.
 func (k *killer) repeat(call func() error) error {
 	for end := time.Now().Add(2 * time.Minute); ; {
 		err := call()
@@ -62,7 +62,7 @@ func (k *killer) repeat(call func() error) error {
 	}
 }
 
-// besideKills is a ledger whose cluster loses members.
+// besideKills is a ledger whose calls run concurrently with the kills of its cluster's members.
 type besideKills struct {
 	*Ledger
 	killer *killer

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// A gate must start while etcd is down, with a password as without.
+// A gate must start while etcd is down, with or without a password.
 func TestALedgerWithAPasswordWaitsForItsCluster(t *testing.T) {
 	need.RealTime(t)
 	t.Parallel()

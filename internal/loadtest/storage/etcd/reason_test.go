@@ -20,7 +20,7 @@ func TestALedgerWithoutAConnectionSaysWhy(t *testing.T) {
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, closed.Close())
-	go func() { // as a cluster with TLS does with a client without
+	go func() { // like a TLS server that meets a client without TLS
 		for {
 			socket, err := listener.Accept()
 			if err != nil {

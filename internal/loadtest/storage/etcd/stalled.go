@@ -66,7 +66,7 @@ func (l *Ledger) responding(ctx context.Context, config clientv3.Config) []strin
 	return slices.DeleteFunc(members, func(member string) bool { return member == "" })
 }
 
-// reportSlow has the members checked, unless that is due already.
+// reportSlow requests a check of the members, unless a request is already pending.
 func (c *connections) reportSlow() {
 	select {
 	case c.slow <- struct{}{}:

@@ -27,7 +27,7 @@ func main() {
 
 func run(command []string) error {
 	const setNoNewPrivs = 38
-	runtime.LockOSThread() // The restrictions belong to a thread, and only this one survives Exec.
+	runtime.LockOSThread() // The restrictions belong to a thread, and only this thread survives Exec.
 	if _, _, errno := syscall.RawSyscall6(syscall.SYS_PRCTL, setNoNewPrivs, 1, 0, 0, 0, 0); errno != 0 {
 		return os.NewSyscallError("prctl", errno)
 	}
@@ -135,8 +135,8 @@ func refusedCalls(isSupervised bool) []uint32 {
 	return calls
 }
 
-// restrictCalls installs a seccomp filter that refuses refusedCalls, each clone that makes no thread, and each tgkill
-// for another process, unless a firewall judges that.
+// restrictCalls installs a seccomp filter that refuses refusedCalls, each clone that does not create a thread, and each
+// tgkill for another process. If isSupervised is set, a firewall judges tgkill instead.
 func restrictCalls(isSupervised bool) error {
 	const (
 		load     = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS

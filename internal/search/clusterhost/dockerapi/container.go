@@ -136,7 +136,7 @@ func (e *Engine) create(r *request) error {
 	return nil
 }
 
-// checkNew returns why a container cannot be created.
+// checkNew returns why a container cannot be created, or nil.
 func (e *Engine) checkNew(c *container) error {
 	switch other, _ := e.find(c.name); {
 	case other != nil:

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Engine is the Docker of one run.
+// Engine is the simulated Docker daemon of one run.
 type Engine struct {
 	host  Host
 	tasks scheduler
@@ -186,7 +186,7 @@ func isNamed(wanted, name, id string) bool {
 	return strings.TrimPrefix(wanted, "/") == name || len(wanted) >= distinct && strings.HasPrefix(id, wanted)
 }
 
-// orEmpty keeps null out of responses.
+// orEmpty turns a nil list into an empty list, so that responses contain [] and not null.
 func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 
 func withProtocol(port string) string {

@@ -31,7 +31,8 @@ type Host interface {
 	Unpublish(localPort int)
 }
 
-// Server is what the entry point of an image makes of the command, the variables and the files of a container.
+// Server is the server that the entry point of an image configures from the command, the variables and the files of a
+// container.
 type Server struct {
 	Image Image
 	Port  int
@@ -41,8 +42,9 @@ type Server struct {
 	Settings []string // Settings has name=value for each setting in Args.
 	Locale   Locale   // Locale and Access are only for PostgreSQL.
 	Access   string   // Access is the content of pg_hba.conf.
-	// Initialize prepares the data of a server that runs alone. A PostgreSQL has the user postgres and the database
-	// control.Database, and a MySQL has root and mysql.User. Equal keys give equal results.
+	// Initialize prepares the data of the server, which runs outside of the cluster for that. At this point, PostgreSQL
+	// has the user postgres and the database control.Database, and MySQL has root and mysql.User. Equal keys give equal
+	// results.
 	Initialize func(dial Dial) (log string, err error)
 	Key        string
 }

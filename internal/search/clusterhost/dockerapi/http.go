@@ -65,7 +65,7 @@ func (r *request) flag(name string) bool {
 	return !slices.Contains([]string{"", "0", "no", "false", "none"}, strings.ToLower(r.query(name)))
 }
 
-// filters returns the values of each filter of a list. It refuses filters that are not among the known ones.
+// filters returns the values of each filter of a list request. It refuses filters that are not in known.
 func (r *request) filters(known ...string) (map[string][]string, error) {
 	var lists map[string][]string
 	if text := []byte(r.query("filters")); len(text) > 0 && json.Unmarshal(text, &lists) != nil {
@@ -94,7 +94,7 @@ func hasLabels(labels map[string]string, filters []string) bool {
 	})
 }
 
-// passes reports whether a filter has no values, or one that matches.
+// passes reports whether a filter has no values, or has a value that matches.
 func passes(values []string, matches func(string) bool) bool {
 	return len(values) == 0 || slices.ContainsFunc(values, matches)
 }

@@ -40,15 +40,16 @@ var reaper = &Product{
 type Image struct {
 	Name    string // Name is as the test has written it.
 	Product *Product
-	// Version is the series that the tag asks for: "16" of PostgreSQL, "7" or "7.2" of the others. Empty: the newest.
+	// Version is the release series that the tag asks for: "16" for PostgreSQL, "7" or "7.2" for other products. It is
+	// empty for the newest series.
 	Version   string
 	Extension string // Extension is the PostgreSQL extension that the image adds.
 
 	alpine bool
 }
 
-// repositories has the images that are simulated, without their registry. Those of other publishers, such as
-// bitnami/redis, have other entry points.
+// repositories has the images that are simulated, without their registry. Images of other publishers, such as
+// bitnami/redis, are left out because they have different entry points.
 var repositories = map[string]Image{
 	"postgres":            {Product: postgresProduct},
 	"pgvector/pgvector":   {Product: postgresProduct, Extension: "vector"},

@@ -29,7 +29,7 @@ func (r *request) done(err error) error {
 	return err
 }
 
-// start starts the server of a container. As in Docker, it is no error if the server exits at once.
+// start starts the server of a container. As in Docker, it is not an error if the server exits at once.
 func (e *Engine) start(c *container) error {
 	if c.starts > 0 && c.hasVolatileData() {
 		return refuse("starting a container again whose data is on a tmpfs")
@@ -124,7 +124,7 @@ func (e *Engine) signal(c *container, signal syscall.Signal) {
 	e.host.Signal(c.node, signal)
 }
 
-// awaitExit returns when the present life of a container has ended, or at a deadline unless that is zero.
+// awaitExit returns when the container's running server has exited, or at the deadline unless it is zero.
 func (e *Engine) awaitExit(c *container, deadline time.Time) (hasEnded bool) {
 	life := c.starts
 	ended := func() bool { return !c.isUp() || c.starts != life }

@@ -42,7 +42,7 @@ func (e *Engine) readOutput(c *container) {
 	e.print(c, c.image.Product.logsTo, e.host.Output(c.node))
 }
 
-// lastWords returns the end of the log, in one line.
+// lastWords returns the end of the container's log as one line.
 func (c *container) lastWords() string {
 	const maxLines = 2
 	var lines []string

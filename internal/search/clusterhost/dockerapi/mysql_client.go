@@ -102,7 +102,7 @@ func (p process) printBatch(o givenOptions, rows dbwire.Rows) {
 	}
 }
 
-// mysqlAdmin has the command ping. As for the real program, a server that rejects the login is alive.
+// mysqlAdmin implements mysqladmin ping. As with the real program, a server that rejects the login counts as alive.
 func (p process) mysqlAdmin(args []string) (code int, err error) {
 	o, operands, err := parseMySQL(mysqlAdminOptions, args)
 	if err != nil {
@@ -123,7 +123,8 @@ func (p process) mysqlAdmin(args []string) (code int, err error) {
 	return 0, nil
 }
 
-// mariaDBHealthcheck is the script of the image mariadb. A server responds only when InnoDB is initialized.
+// mariaDBHealthcheck implements the health check script of the image mariadb. A server responds only when InnoDB is
+// initialized.
 func (p process) mariaDBHealthcheck(args []string) (code int, err error) {
 	if _, _, err := healthcheckOptions.parse(args); err != nil {
 		return 0, err

@@ -31,7 +31,7 @@ func (all givenOptions) last(name string) string {
 	return ""
 }
 
-// firstSpelling returns the name of an option in a list, or nothing.
+// firstSpelling returns the first spelling of an option in a list, or "" if the list lacks the option.
 func firstSpelling(list, spelling string) string {
 	for entry := range strings.FieldsSeq(list) {
 		if spellings := strings.Split(entry, "|"); slices.Contains(spellings, spelling) {

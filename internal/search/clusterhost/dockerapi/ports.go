@@ -15,7 +15,7 @@ type binding struct {
 	HostPort string
 }
 
-// The ports that the engine chooses are below those that the test's own sockets get.
+// The ports that the engine chooses are below the ports that the test's own sockets get.
 const (
 	firstPort = 15001
 	portCount = 4999
@@ -89,7 +89,7 @@ func PortInUse(port int) error {
 	return failure(http.StatusInternalServerError, "Bind for 0.0.0.0:%d failed: port is already allocated", port)
 }
 
-// leadingNumber returns the port of "5432/tcp", or the first one of "8000-8010", or 0.
+// leadingNumber returns the port of "5432/tcp", or the first port of "8000-8010", or 0.
 func leadingNumber(port string) int {
 	digits := len(port) - len(strings.TrimLeft(port, "0123456789"))
 	number, _ := strconv.Atoi(port[:digits])

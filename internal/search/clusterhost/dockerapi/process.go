@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// process is a command in a container. No real program runs: this package has the few that tests use.
+// process is a command in a container. No real program runs: this package simulates the few programs that tests use.
 type process struct {
 	container      *container
 	user           string // user is the operating system user.
@@ -88,7 +88,7 @@ var (
 	plainPattern = regexp.MustCompile(`^\^?[\w :=-]*\$?$`)
 )
 
-// grep is for health checks such as redis-cli ping | grep PONG.
+// grep implements enough of grep for health checks such as redis-cli ping | grep PONG.
 func (p process) grep(args []string) (code int, err error) {
 	o, operands, err := grepOptions.parse(args)
 	if err != nil {

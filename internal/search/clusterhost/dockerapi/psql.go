@@ -46,7 +46,7 @@ func (p process) newClient(o givenOptions) *psqlClient {
 	return &psqlClient{process: p, options: o, role: cmp.Or(o.last("-U"), p.env.get("PGUSER"), p.user)}
 }
 
-// open connects to a database, or to the default one.
+// open connects to a database, or to the default database if the name is empty.
 func (c *psqlClient) open(database string) error {
 	if strings.Contains(database, "=") || strings.Contains(database, "://") {
 		return refuse("a connection string for a program in a container (use -U and -d)")
@@ -95,7 +95,7 @@ func (p process) pgIsReady(args []string) (code int, err error) {
 	return code, nil
 }
 
-// changeDatabase is createdb or dropdb.
+// changeDatabase implements createdb and dropdb.
 func (p process) changeDatabase(args []string) (code int, err error) {
 	program := path.Base(args[0])
 	o, operands, err := databaseOptions.parse(args)

@@ -55,8 +55,8 @@ func (s *scheduler) await(condition func() bool) bool {
 	return condition() || t.yield(struct{}{})
 }
 
-// awaitUntil is await with a deadline; a zero deadline means none. The caller must check whether the condition holds
-// or the deadline has passed.
+// awaitUntil is like await, with a deadline unless that is zero. The caller must check whether the condition holds or
+// the deadline has passed.
 func (s *scheduler) awaitUntil(deadline time.Time, condition func() bool) bool {
 	if deadline.IsZero() || condition() {
 		return s.await(condition)

@@ -1,8 +1,8 @@
 // Package eventqueue has the virtual clock of a cluster, and the actions that its host has planned.
 //
-// The network and the faults plan events. The event loop of package nodes runs them between the windows of the nodes,
-// and advances the clock itself for a window. An event that is planned for the past runs late: the clock never goes
-// back. A Queue belongs to one goroutine.
+// The network and the faults plan events. The event loop of package nodes runs them between windows, the intervals of
+// virtual time in which nodes run, and advances the clock itself for each window. An event that is planned for the past
+// runs late: the clock never goes back. A Queue belongs to one goroutine.
 //
 //simvet:outside it is a part of the host of other processes
 package eventqueue
@@ -16,10 +16,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// Never is a moment that does not come.
+// Never is a time later than any event.
 const Never = math.MaxInt64
 
-// Queue runs events in the order of their times, and those of one time in the order in which they were planned.
+// Queue runs events in the order of their times, and events with equal times in the order in which they were planned.
 type Queue struct {
 	Now    int64  // virtual time, in ns since 1970
 	Step   uint64 // number of the current step of the run: an event, or a window in which nodes run

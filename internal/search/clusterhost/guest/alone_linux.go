@@ -15,7 +15,8 @@ import (
 // ErrNoStart is the error for a server that exits at once, as for a wrong setting.
 var ErrNoStart = errors.New("does not start")
 
-// SetupSkew sets a server's clock back during migrations, so that their rows are older than any row that a run writes.
+// SetupSkew sets a server's clock back during migrations, so that their rows have earlier timestamps than any row that
+// a run writes.
 const SetupSkew = -time.Hour
 
 // Alone is a server that runs outside of a cluster. Its time passes while the host waits for it.
@@ -133,7 +134,7 @@ func (m *Machine) AwaitListener() error {
 	return m.runUntil(m.network.listens)
 }
 
-// shutDown ends a known server cleanly, so that its next start needs no recovery.
+// shutDown ends a known server (a supported database) cleanly, so that its next start needs no recovery.
 func (m *Machine) shutDown() error {
 	m.Signal(m.config.Program.StopSignal)
 	return m.runUntil(m.Ended)

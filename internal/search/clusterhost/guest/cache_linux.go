@@ -56,8 +56,8 @@ func Cached(from *Snapshot, key []string, change func(*Folder) error) (*Snapshot
 	})
 }
 
-// Derived returns the snapshot of a key, which lasts as long as this process. The first time, create is called to make
-// it by Machine.Save.
+// Derived returns the snapshot for a key. The snapshot lasts as long as this process. On the first call with the key,
+// create is called to make the snapshot with Machine.Save.
 func Derived(key string, create func(path string) error) (*Snapshot, error) {
 	return snapshots.Get("derived "+key, func() (*Snapshot, error) {
 		root, err := workspace()

@@ -13,7 +13,7 @@ func (c CallClass) String() string {
 const maxDelayedCalls = 2000
 
 // respond sets the deadline of the task that has just run, if the task has asked whether its system call or commit is
-// delayed. It reports whether the delay is 0, in which case the task continues before any other.
+// delayed. It reports whether the delay is 0, in which case the task continues before any other task.
 func (m *Machine) respond() bool {
 	t := &m.world.tasks[m.world.running]
 	if m.err != nil || t.state == free || t.commitsFor == 0 && !t.delayedCall {

@@ -12,19 +12,19 @@ import (
 
 // Files says where a guest finds its files.
 type Files struct {
-	// Disk is the guest's root. It must be the same in all lives, and belongs to the Folder until the Folder is
+	// Disk is the guest's root. It must stay the same across restarts, and belongs to the Folder until the Folder is
 	// released. Without a disk, only the working folder outlives the Machine, and syncs take no time.
 	Disk *nodedisk.Disk
 	// TestFolder is set for a program of the test, which works in the root and finds this folder's files there. It is
-	// empty for a known server, which works in /data. A known server's syncs take no time unless the disk is slow,
-	// because the host decides how long its commits take. A power cut never leaves its files extended with zeros, or
-	// Redis would not start again.
+	// empty for a known server (a supported database), which works in /data. A known server's syncs take no time unless
+	// the disk is slow, because the host decides how long its commits take. A power cut never leaves its files extended
+	// with zeros, or Redis would not start again.
 	TestFolder string
 }
 
 // openFiles is what a Machine keeps open for its files. Each may be nil.
 type openFiles struct {
-	scratch    *nodedisk.Disk // scratch is the disk of a guest that is no node. It records nothing.
+	scratch    *nodedisk.Disk // scratch is the disk of a guest that is not a node. It records nothing.
 	testFolder *os.File
 }
 

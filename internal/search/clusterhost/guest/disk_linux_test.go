@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// runScript runs a script in a shell, with a folder as the folder of the test. It returns the output and the hash of
-// the calls.
+// runScript runs a script in a shell, with folder as the test's folder. It returns the output and the hash of the
+// system calls.
 func runScript(t *testing.T, shell, folder, script string) (string, uint64) {
 	program, err := Find(shell, folder)
 	require.NoError(t, err)
@@ -43,7 +43,7 @@ func TestAProgramOfTheTestRunsAlikeInEachFolder(t *testing.T) {
 	require.Equal(t, describeFiles(t, publicFolder(t)), describeFiles(t, longer))
 }
 
-func TestTheFoldersAboveThatOfTheTestMayBePrivate(t *testing.T) {
+func TestTheParentsOfTheTestFolderMayBePrivate(t *testing.T) {
 	needServers(t)
 	folder := folderWith(t, map[string]string{"sub/script": "#!/bin/sh\ncd sub; cat ../file; ls", "file": "read\n"})
 	require.NoError(t, os.Chmod(filepath.Dir(folder), 0o700))

@@ -16,7 +16,7 @@ import (
 // dataFolder is the folder of a disk that has the files of a snapshot.
 const dataFolder = "data"
 
-// Folder has the files of a guest over all its lives, and its sockets.
+// Folder has the files of a guest, which last across restarts, and its sockets.
 type Folder struct {
 	path     string
 	reusable bool // whether the folder began as a copy of a snapshot
@@ -30,7 +30,7 @@ type Folder struct {
 	hasData  bool           // hasData says that the files of the snapshot are on the disk.
 }
 
-// spares are released folders. There are at most as many as were in use at once.
+// spares are released folders, kept for reuse. There are at most as many as were in use at once.
 var spares struct {
 	sync.Mutex
 	all []*Folder

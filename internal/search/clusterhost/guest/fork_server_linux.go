@@ -13,7 +13,7 @@ import (
 )
 
 // A forkServer is a process with the binary, arguments and environment of a guest, which has stopped when the dynamic
-// loader was done. To fork it costs a fraction of loading the libraries of PostgreSQL. It exits when the host does. See
+// loader was done. Forking it costs a fraction of loading the libraries of PostgreSQL. It exits when the host does. See
 // trap/fork_server.c.
 type forkServer struct {
 	command *exec.Cmd
@@ -29,7 +29,7 @@ var forkServers struct {
 	all []*forkServer
 }
 
-// startByFork has the effect of starting a command whose outputs are one file.
+// startByFork starts a command by forking its fork server. Its standard output and error both go to output.
 func startByFork(command *exec.Cmd, output *os.File) error {
 	folder, err := os.Open(command.Dir)
 	if err != nil {
@@ -53,7 +53,8 @@ func startByFork(command *exec.Cmd, output *os.File) error {
 	return fmt.Errorf("fork: %w", err)
 }
 
-// takeForkServer removes the fork server of a command from forkServers, or makes room and starts one.
+// takeForkServer removes the fork server of a command from forkServers and returns it. If the command has none, it
+// makes room and starts a fork server.
 func takeForkServer(command *exec.Cmd) (*forkServer, error) {
 	for i, s := range forkServers.all {
 		if slices.Equal(s.command.Args, command.Args) && slices.Equal(s.command.Env, command.Env) {

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// askPostgres starts the server with a name, and returns what shows its settings, its randomness and its turns.
+// askPostgres starts the server with a name, and returns a text that depends on the server's settings, its random
+// numbers and the order of its tasks.
 func askPostgres(t *testing.T, program *Program, name string, cpu *int) (string, *Machine) {
 	_, snapshot := Postgres(t, "")
 	server := &Alone{}
@@ -25,7 +26,7 @@ func askPostgres(t *testing.T, program *Program, name string, cpu *int) (string,
 	return fmt.Sprint(results[0].Values, server.machine.Trace()), server.machine
 }
 
-func TestAForkedServerRunsAsOneThatIsExecuted(t *testing.T) {
+func TestAForkedServerRunsLikeAnExecutedServer(t *testing.T) {
 	needServers(t)
 	program, _ := Postgres(t, "")
 	executed := *program

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// TestIsolated is the process that natively starts.
+// TestIsolated is the child process that the function natively starts.
 func TestIsolated(t *testing.T) {
 	args := need.Arguments(t)
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
@@ -73,7 +73,7 @@ func TestSocketsAsInTheKernel(t *testing.T) {
 	}
 }
 
-// firstDifference returns the lines that two different texts have in common, and the next one of each.
+// firstDifference returns the lines that two different texts have in common, and the next line of each.
 func firstDifference(want, got string) string {
 	wanted, lines := strings.Split(want, "\n"), strings.Split(got, "\n")
 	i := 0
@@ -94,8 +94,8 @@ func TestCallsThatWaitBehaveAsOnLinux(t *testing.T) {
 	}
 }
 
-// A container of the simulated Docker is such a guest.
-func TestAGuestWithoutPeersIsRefusedEvenTheNodes(t *testing.T) {
+// A container of the simulated Docker is a guest without peers.
+func TestAGuestWithoutPeersCannotReachOtherNodes(t *testing.T) {
 	needServers(t)
 	program, err := Find("bash", "/")
 	require.NoError(t, err)

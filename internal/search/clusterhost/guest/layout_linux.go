@@ -93,7 +93,7 @@ const (
 	CallClasses
 )
 
-// lack is a set of features that guests need and this machine does not have. The table lacks explains them.
+// lack is a set of features that guests need and this machine does not have. The table in lack_linux.go explains them.
 type lack uint32
 
 const (
@@ -117,7 +117,7 @@ const (
 // network is the part of the world that is about sockets.
 type network struct {
 	address  uint32
-	instance uint64 // tells this guest from all others on the real machine
+	instance uint64 // distinguishes this guest from all other guests on the real machine
 
 	lastSerial, usedSockets, usedOutbox, lastEpoll, usedInterests uint32
 
@@ -197,7 +197,7 @@ const (
 
 type socketOptions [maxOptions]int32
 
-// The indexes of the options that have an effect. Those from storedOptions on are only stored.
+// The indexes of the options that have an effect. The options from storedOptions on are only stored.
 const (
 	keepAlive = iota
 	keepIdle

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/memfile"
 )
 
-// Never is a moment that does not come.
+// Never is a time later than any timer.
 const Never = math.MaxInt64
 
 // Config says how a guest starts. Times are virtual, in ns since 1970.
@@ -31,19 +31,20 @@ type Config struct {
 	Output  *os.File
 	Seed    uint64
 	Address uint32 // IPv4
-	Life    int    // counts the node's starts from 1; each life has other process IDs
+	Life    int    // counts the node's starts from 1; each start has different process IDs
 	Now     int64
 	Skew    int64 // the offset of the guest's wall clock from the true time
-	// NameOf returns the name of the node with an address, or nothing. If it is nil, the guest reaches no other node.
+	// NameOf returns the name of the node with an address, or "". If NameOf is nil, the guest reaches no other node.
 	NameOf func(address uint32) string
 	Names  *shm.Names // resolves the names of other nodes; required with NameOf
 	// Forwarded has the ports of the guest's loopback that lead to other nodes.
 	Forwarded []shm.LocalServer
-	SQLite    bool // whether the program announces its statements of SQLite; see sqlite/hook.c.
+	SQLite    bool // whether the program announces its SQLite statements; see sqlite/hook.c.
 	// Send is called with what the guest sends to other nodes. It must not call methods of the Machine.
 	Send func(Event)
-	// Commit returns how long a commit takes that begins at a moment; see Event.ReportsCommit. Until then the commit is
-	// neither visible nor durable, and other commits wait for it. It must not call methods of the Machine.
+	// Commit returns the duration of a commit that begins at the given time; see Event.ReportsCommit. Until it ends,
+	// the commit is neither visible nor durable, and other commits wait for it. Commit must not call methods of the
+	// Machine.
 	Commit func(conn uint64, at int64) time.Duration
 	// Shuffle draws the order in which tasks run from the seed. Otherwise it is round robin.
 	Shuffle bool
@@ -56,7 +57,7 @@ type Config struct {
 	CPU *int
 }
 
-// Machine is one life of a guest. It runs only during calls of its methods.
+// Machine is a guest from one start until it stops. It runs only during calls of its methods.
 type Machine struct {
 	config  Config
 	ctx     context.Context
@@ -74,7 +75,8 @@ type Machine struct {
 	err          error
 }
 
-// The process IDs that a guest sees are larger than the IDs of Linux: one that escapes the library matches no process.
+// The process IDs that a guest sees are larger than any real ID of Linux, so an ID that escapes the library matches no
+// process.
 const (
 	firstID    = 5_000_000
 	idsPerLife = 100_000
@@ -129,7 +131,8 @@ func Start(ctx context.Context, config Config) (*Machine, error) {
 }
 
 // startProcess uses a fork server only for programs that do not depend on their addresses. On a machine that randomizes
-// addresses, all forks of one server would share theirs: a run would seem to repeat, and then fail to replay.
+// addresses, all forks of one server would have the same addresses: a run would seem to repeat, and then fail to
+// replay.
 func (m *Machine) startProcess() error {
 	ignoresAddresses := m.config.Program.IgnoresProcessor
 	if ignoresAddresses && m.config.Files.TestFolder == "" {
@@ -142,7 +145,7 @@ func (m *Machine) startProcess() error {
 	return err
 }
 
-// share creates the world and the pipes, as the descriptors that trap/trap.h expects.
+// share creates the shared memory (type world) and the pipes, as the descriptors that trap/trap.h expects.
 func (m *Machine) share() error {
 	inherit := func(fd int) { m.command.ExtraFiles = append(m.command.ExtraFiles, os.NewFile(uintptr(fd), "guest")) }
 	var err error
@@ -249,10 +252,10 @@ func (m *Machine) Signal(signal syscall.Signal) {
 	m.settle()
 }
 
-// Leader returns the real ID of the first process, whose group has the others.
+// Leader returns the real ID of the first process, whose process group contains all other processes of the guest.
 func (m *Machine) Leader() int { return m.command.Process.Pid }
 
-// Stop kills all processes where they are. It returns the command of the first one, which has its exit code.
+// Stop kills all processes at once. It returns the command of the first process, which holds the exit code.
 func (m *Machine) Stop() *exec.Cmd {
 	group := -m.command.Process.Pid
 	_ = unix.Kill(group, unix.SIGKILL) // The group exists until its leader is waited for.

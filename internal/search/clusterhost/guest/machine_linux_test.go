@@ -43,7 +43,7 @@ func TestTheLibraryCompilesWithoutWarnings(t *testing.T) {
 	}
 }
 
-// publicFolder returns one that all users can read.
+// publicFolder returns a folder that all users can read.
 func publicFolder(t *testing.T) string {
 	folder, err := os.MkdirTemp(temporaryFolder(), "public")
 	require.NoError(t, err)
@@ -248,7 +248,7 @@ func processesIn(t *testing.T, folder string) (pidfds []int) {
 	return pidfds
 }
 
-// Its files would stay in the cache.
+// Otherwise the initializer's incomplete files would stay in the cache.
 func TestAnInitializerThatDiesSilentlyHasFailed(t *testing.T) {
 	needServers(t)
 	shell, err := Find("sh", "/")

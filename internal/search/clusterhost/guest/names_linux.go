@@ -30,7 +30,7 @@ func resolvedTo(record dnsmessage.ResourceBody) resolution {
 	return resolution{records: []dnsmessage.ResourceBody{record}}
 }
 
-// serveQuery ignores a datagram that is no query.
+// serveQuery responds to a DNS query. It ignores any other datagram.
 func (s *stack) serveQuery(k *socket, client, server endpoint, query []byte) {
 	var parser dnsmessage.Parser
 	head, err := parser.Start(query)

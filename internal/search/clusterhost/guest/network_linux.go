@@ -23,7 +23,8 @@ type Event struct {
 	ReportsCommit bool
 }
 
-// confirmedAt is how many bytes a program reads before its peer may send more, as on a Go node.
+// confirmedAt is how many bytes a program reads before they are confirmed to its peer, which may then send more, as on
+// a Go node.
 const confirmedAt = 16 << 10
 
 // linuxTimeouts are the defaults of tcp(7).
@@ -51,10 +52,11 @@ func (m *Machine) Receive(e Event) bool {
 // Refusals returns what the guest has wanted from outside the cluster, such as "tcp 192.0.2.1:80".
 func (m *Machine) Refusals() []string { return m.network.refused }
 
-// Sought returns the first ports of its own addresses to which the guest has connected in vain.
+// Sought returns the first ports on the guest's own addresses to which it has tried to connect while nothing listened
+// there.
 func (m *Machine) Sought() []int { return m.network.sought }
 
-// startNetwork is called when the world exists, and the guest does not run yet.
+// startNetwork is called when the shared memory exists, and the guest does not run yet.
 func (m *Machine) startNetwork() error {
 	s, inherited, err := newStack(m)
 	if err != nil {

@@ -9,9 +9,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// This file has the addresses of a guest's sockets: which one may have a port, and which one gets what is sent to it.
+// This file has the addresses of a guest's sockets: which socket may bind a port, and which socket receives what is
+// sent to the port.
 
-// The ephemeral ports are the range of an unchanged Linux.
+// The ephemeral ports are Linux's default range.
 const firstEphemeral, ephemeralPorts = 32768, 28232
 
 var loopback4 = netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -86,7 +87,7 @@ func (s *stack) collides(k *socket) bool {
 	return false
 }
 
-// ensurePort gives a socket that has no port a free one.
+// ensurePort assigns a free port to a socket that has no port.
 func (s *stack) ensurePort(k *socket) {
 	if k.releasedPort {
 		k.own.Port, k.releasedPort = 0, false

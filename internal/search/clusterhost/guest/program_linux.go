@@ -24,14 +24,14 @@ type Program struct {
 	Binary string
 	Args   []string // the arguments that precede the user's
 
-	// The following fields are set for known servers.
+	// The following fields are set for known servers: the databases that package servers supports.
 	Port             int
 	StopSignal       syscall.Signal // for a clean shutdown
 	IgnoresProcessor bool           // Nothing that the server does depends on addresses, its cycle counter or cpuid.
 	Spins            bool           // The server waits in loops without a system call; see trap/spins.c.
 	CommitLog        string         // the prefix, at most 15 bytes, of the paths to which commits write
-	// KeptFile is the name, at most 23 bytes, of a cache that the server removes when it starts. A snapshot is of a
-	// server that was shut down, so its cache is valid, and the first start keeps it.
+	// KeptFile is the name, at most 23 bytes, of a cache file that the server removes when it starts. A snapshot is
+	// taken after a clean shutdown, so its cache is valid, and the first start keeps the file.
 	KeptFile string
 
 	library string
@@ -116,7 +116,7 @@ func (p *Program) CheckPreload() (err error) {
 	return nil
 }
 
-// unsuitable returns why no library can control a program, or nothing.
+// unsuitable returns why a preloaded library cannot control a program, or "" if it can.
 func unsuitable(binary string) string {
 	file, err := elf.Open(binary)
 	if err != nil {

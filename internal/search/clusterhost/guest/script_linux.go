@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// findInterpreter changes a program that is a script to its interpreter. A script in the folder of the test gets a
-// relative path, so that runs do not depend on where that folder is.
+// findInterpreter changes a program that is a script so that it runs the script's interpreter. A script in the folder
+// of the test gets a relative path, so that runs do not depend on where that folder is.
 func (p *Program) findInterpreter(content []byte, folder string) (err error) {
 	line, _, _ := bytes.Cut(content, []byte("\n"))
 	command, isScript := strings.CutPrefix(string(line), "#!")

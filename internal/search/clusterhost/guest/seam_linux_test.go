@@ -97,7 +97,7 @@ func TestFilesOfTheKernelShowOnlyTheGuest(t *testing.T) {
 	}
 }
 
-func TestNeitherTheProcessorNorTheTimerForSpinsIsSeen(t *testing.T) {
+func TestAGuestSeesNeitherTheRealCPUNorTheSpinTimer(t *testing.T) {
 	path := compileProgram(t, "leaks", "-l:libstdc++.so.6")
 	draw := func(seed uint64) string {
 		printed, _ := runToEnd(t, path, Config{Seed: seed, Env: []string{"WINDTUNNEL_SPINS=1"}})
@@ -127,7 +127,7 @@ func TestInstructionsOutsideOfLibcAreSimulated(t *testing.T) {
 	require.Equal(t, first, run())
 }
 
-// allLost lets a power cut take all that was not synced.
+// allLost makes a power cut lose everything that was not synced.
 type allLost struct{}
 
 func (allLost) Choose(choice.Choice) int { return 1 }
@@ -167,7 +167,7 @@ func TestTheSeedOrdersThreadsAndADelayLosesAnUpdate(t *testing.T) {
 	require.Equal(t, "ab 10", printed)
 }
 
-// TestLacking is the process that TestWhatAMachineLacksIsSaid starts.
+// TestLacking is the child process that TestWhatAMachineLacksIsSaid starts.
 func TestLacking(t *testing.T) {
 	need.Arguments(t)
 	program, err := Find("true", "/")

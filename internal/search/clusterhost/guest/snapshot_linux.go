@@ -68,15 +68,16 @@ func (s *Snapshot) has(info fs.FileInfo) bool {
 	return info.Mode() == fileMode && info.ModTime().Equal(s.files[info.Name()])
 }
 
-// restore makes a folder a copy of the snapshot, and returns its files. It copies only those that differ: a run changes
-// few of the more than a thousand that PostgreSQL has. earlier is the previous result for the folder, if there is one.
+// restore makes a folder a copy of the snapshot, and returns its files. It copies only the files that differ:
+// PostgreSQL has more than a thousand files, and a run changes few of them. earlier is the previous result for the
+// folder, if any.
 func (s *Snapshot) restore(folder string, earlier nodedisk.Original) (nodedisk.Original, error) {
 	return s.restoreBelow(filepath.Dir(folder), folder, earlier)
 }
 
-// restoreBelow is restore for a folder at any depth below top, which guests cannot replace.
+// restoreBelow is like restore, for a folder at any depth below top. Guests cannot replace top.
 func (s *Snapshot) restoreBelow(top, folder string, earlier nodedisk.Original) (o nodedisk.Original, err error) {
-	const minWatched = 8 // Checking fewer files costs less than a watch.
+	const minWatched = 8 // Checking fewer files costs less than watching the folder.
 	watched := len(s.folders) == 0 && len(s.files) >= minWatched
 	if watched && earlier.Source == s.path && earlier.Info != nil && isUntouched(folder, earlier.Info) {
 		return earlier, nil

@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// stack is the part of a guest's kernel that binds, connects and closes simulated sockets, and carries their data.
-// trap/sockets.h describes the other part. No thread of the guest runs during these methods.
+// stack is a guest's network stack: it binds, connects and closes simulated sockets, and carries their data.
+// trap/sockets.h describes the part that runs inside the guest. No thread of the guest runs during these methods.
 type stack struct {
 	m       *Machine
 	shared  *network
@@ -147,7 +147,7 @@ func (s *stack) exchange() {
 		}
 	}
 	s.flushConns()
-	if !s.m.Ended() { // For an ended guest, the cluster closes the connections: only it knows of a power cut.
+	if !s.m.Ended() { // For an ended guest, the cluster closes the connections: only the cluster knows of a power cut.
 		s.closeUnused()
 		s.serveRequests()
 	}

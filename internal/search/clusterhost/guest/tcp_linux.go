@@ -109,7 +109,8 @@ func (s *stack) dial(id uint64, port, peerAddress, peerPort uint32) bool {
 	return false
 }
 
-// enqueue adds a connection to the queue of the socket that listens at an address, and reports whether there is one.
+// enqueue adds a connection to the queue of the socket that listens at an address, and reports whether there is such a
+// socket.
 func (s *stack) enqueue(id uint64, from, to endpoint, peer peerKind) bool {
 	listener := s.find(tcp, from, to)
 	if listener == nil {
@@ -189,7 +190,8 @@ func (o *socketOptions) timeouts() shm.Timeouts {
 	}
 }
 
-// dialTime returns how long a socket tries to connect. Its pauses double from a second to two minutes.
+// dialTime returns how long a socket tries to connect. The pauses between its attempts double, from a second up to two
+// minutes.
 func (o *socketOptions) dialTime() (total time.Duration) {
 	for attempt := range min(max(o[synCount], 0), 127) + 1 {
 		total += min(time.Second<<min(attempt, 7), 2*time.Minute)
@@ -200,7 +202,7 @@ func (o *socketOptions) dialTime() (total time.Duration) {
 	return total
 }
 
-// receiveSegment takes what the other end of a connection has done.
+// receiveSegment handles an event from the other end of a connection.
 func (s *stack) receiveSegment(e Event) bool {
 	c := s.conns[e.Conn]
 	if c == nil {
@@ -352,7 +354,7 @@ func (s *stack) shutDown(k *socket, reading, writing bool) unix.Errno {
 	return 0
 }
 
-// disconnect makes a socket of any protocol one that can listen or connect again.
+// disconnect resets a socket of any protocol, so that it can listen or connect again.
 func (s *stack) disconnect(k *socket) {
 	if c := s.bySocket[k]; c != nil {
 		s.emit(c, Event{Kind: shm.FrameReset})

@@ -108,7 +108,7 @@ func poll(events []unix.PollFd) (int, error) {
 	return unix.Poll(events, int(time.Second.Milliseconds()))
 }
 
-// stall watches a turn that takes long. A busy machine alone never makes it give up.
+// stall watches a turn that takes long, and fails the guest if the task hangs. A busy machine alone never causes that.
 type stall struct {
 	seconds, idle int
 	first, latest time.Duration // CPU time of the process
@@ -135,7 +135,7 @@ func (s *stall) check(program string, used time.Duration) error {
 	return nil
 }
 
-// cpuTime returns what a process has used, or 0. The clock comes from clock_getcpuclockid(3).
+// cpuTime returns the CPU time that a process has used, or 0. The clock comes from clock_getcpuclockid(3).
 func cpuTime(pid int32) time.Duration {
 	var used unix.Timespec
 	_ = unix.ClockGettime(^pid<<3|2, &used)
@@ -175,7 +175,7 @@ func (m *Machine) noteExit(i int, pid int32) {
 			return
 		}
 	}
-	for j, t := range m.tasks() { // The process was an orphan, and others may wait for the end of its pipes.
+	for j, t := range m.tasks() { // The process was an orphan, and other tasks may wait for its pipes to close.
 		if t.state == waiting && t.object == awaitsDescriptors {
 			m.world.tasks[j].state = ready
 		}

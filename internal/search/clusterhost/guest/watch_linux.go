@@ -8,7 +8,7 @@ import (
 )
 
 // A folderWatcher learns from the kernel whether files in a folder may have changed, so that restore need not check
-// each. If the kernel does not let it watch, all folders count as changed.
+// each file. If the kernel does not let it watch, all folders count as changed.
 type folderWatcher struct {
 	mu      sync.Mutex       // guards the maps, and the reading of events
 	fd      int              // an inotify instance, or -1

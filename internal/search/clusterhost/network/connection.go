@@ -42,7 +42,7 @@ func (c *Conn) Peer(n *Endpoint) *Endpoint {
 	return peer.node
 }
 
-// ends returns the socket of a node, and the other one.
+// ends returns the socket of a node, and the socket of its peer.
 func (c *Conn) ends(n *Endpoint) (own, peer *socket) {
 	if c.sockets[0].node == n {
 		return &c.sockets[0], &c.sockets[1]
@@ -55,7 +55,7 @@ func (c *Conn) isHalfOpen() bool { return c.sockets[0].gone || c.sockets[1].gone
 // maxRetransmission is how long Linux sends data again by default: tcp_retries2 in tcp(7).
 const maxRetransmission = 924600 * time.Millisecond
 
-// timeout returns when a socket gives up a peer that stays silent.
+// timeout returns when a socket gives up on a peer that stays silent.
 func (s *socket) timeout() int64 {
 	user := s.User * int64(time.Millisecond)
 	switch {
@@ -71,7 +71,8 @@ func (s *socket) timeout() int64 {
 	return s.nextProbe(0) + s.Count*s.Interval*int64(time.Second)
 }
 
-// nextProbe returns when a socket that hears nothing more sends its first probe from a moment on.
+// nextProbe returns when a socket that receives nothing more sends its first keep-alive probe at or after the time
+// from.
 func (s *socket) nextProbe(from int64) int64 {
 	if s.KeepAlive == 0 {
 		return eventqueue.Never
@@ -102,7 +103,7 @@ func (nw *Network) Forget(id uint64, n *Endpoint) {
 	}
 }
 
-// follow keeps the list of connections when a frame is sent.
+// follow updates the list of connections when a frame is sent.
 func (nw *Network) follow(from, to *Endpoint, f Frame) {
 	conn := nw.conns[f.Conn]
 	switch {
@@ -172,7 +173,8 @@ func (nw *Network) NoteSocket(n *Endpoint, f Frame) {
 	nw.setTimers(conn)
 }
 
-// SetAllTimers is called when links fail or recover, and when the power of a machine does.
+// SetAllTimers updates the timeouts of all connections. Call it when a link or the power of a machine fails or
+// recovers.
 func (nw *Network) SetAllTimers() {
 	for _, id := range slices.Sorted(maps.Keys(nw.conns)) {
 		nw.setTimers(nw.conns[id])

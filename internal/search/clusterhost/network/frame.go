@@ -26,7 +26,7 @@ type Frame struct {
 	Event          uint64 // the ID of the trace event that sent the frame, if the run is recorded
 }
 
-// IsDatagram reports whether the frame belongs to no connection: it may be lost, and overtake others.
+// IsDatagram reports whether the frame belongs to no connection: it may be lost, and overtake other frames.
 func (f Frame) IsDatagram() bool {
 	return f.Kind == shm.FrameDatagram || f.Kind == shm.FrameUnreachable
 }

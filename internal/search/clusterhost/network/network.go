@@ -1,8 +1,8 @@
 // Package network carries frames between the nodes of a cluster.
 //
 // It models latency, partitions, packet loss and the timeouts of TCP. It knows no processes, and does not decide when a
-// fault begins: package nodes does. Send gives a Frame its time of arrival, and adds it to those that are pending at
-// the receiving Endpoint. A Network belongs to one goroutine.
+// fault begins: package nodes does. Send gives a Frame its time of arrival, and adds it to the pending frames of the
+// receiving Endpoint. A Network belongs to one goroutine.
 //
 // By default, a partition holds the frames of connections until it ends. A realistic network drops them, and their
 // stream retransmits them with backoff.
@@ -27,7 +27,7 @@ type Endpoint struct {
 	Running bool // whether the node has a process
 	Paused  bool
 	Off     bool          // whether the machine has no power
-	Ran     int64         // end of the node's latest window
+	Ran     int64         // end of the latest window (interval of virtual time) that the node has run
 	Slow    time.Duration // sum of the delays of the node's slow links
 	Frames  uint64        // number of frames that the node has sent or received
 	Pending []Frame       // frames on their way to the node, sorted by arrival
@@ -62,7 +62,7 @@ func (nw *Network) Reset(kept ...*Endpoint) {
 	nw.Realistic, nw.streams = false, map[uint64]*stream{}
 }
 
-// MakeRealistic lasts until Reset. Call it while there is no partition.
+// MakeRealistic makes partitions drop frames instead of holding them, until Reset. Call it while there is no partition.
 func (nw *Network) MakeRealistic() {
 	nw.Realistic = true
 	for id, conn := range nw.conns {
@@ -96,7 +96,7 @@ type wire struct {
 	timers *choice.Stream // timers is nil until a stream has lost a packet.
 	window int64          // window identifies the sender's window, all of whose frames have one latency.
 	extra  time.Duration
-	latest int64   // latest is when the last TCP frame arrives. Later ones do not overtake it.
+	latest int64   // latest is when the last TCP frame arrives. Later frames do not overtake it.
 	held   []Frame // held has the frames that a partition stops.
 }
 
@@ -155,7 +155,7 @@ func (nw *Network) Send(from, to *Endpoint, f Frame) {
 	}
 }
 
-// deliverInOrder lets a frame of a connection arrive, but not before the earlier ones of its wire.
+// deliverInOrder lets a frame of a connection arrive, but not before the earlier frames on its wire.
 func (nw *Network) deliverInOrder(from, to *Endpoint, f Frame, sent int64) {
 	w := nw.wire(from, to)
 	f.At = max(f.At, w.latest)
@@ -165,7 +165,8 @@ func (nw *Network) deliverInOrder(from, to *Endpoint, f Frame, sent int64) {
 	nw.Arrive(to, f)
 }
 
-// Arrive adds a frame to those that a node receives. Where no process runs, the machine responds, if it has power.
+// Arrive adds a frame to a node's pending frames. If no process runs there, the machine responds, provided that it has
+// power.
 func (nw *Network) Arrive(n *Endpoint, f Frame) {
 	if !n.Running && !n.Off {
 		nw.reject(n, f)

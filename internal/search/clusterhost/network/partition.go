@@ -51,7 +51,7 @@ func (p *Partition) losses() (n int) {
 	return n
 }
 
-// cross returns what the partitions do to a frame: whether one stops it, and how often it is lost on the way.
+// cross returns what the partitions do to a frame: whether a partition stops it, and how often it is lost on the way.
 func (nw *Network) cross(from, to *Endpoint, f Frame) (stopped bool, losses int) {
 	for _, p := range nw.partitions {
 		switch {
@@ -86,7 +86,7 @@ func (nw *Network) SetPartitions(partitions []*Partition) {
 	nw.SetAllTimers()
 }
 
-// release lets the frames of a wire arrive that were held by partitions that have ended, as when they are sent again.
+// release delivers the frames of a wire that were held by partitions that have ended, as if they were retransmitted.
 func (nw *Network) release(from, to *Endpoint) {
 	w := nw.wires[[2]*Endpoint{from, to}]
 	if w == nil || nw.Separated(from, to) {

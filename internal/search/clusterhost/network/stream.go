@@ -11,7 +11,7 @@ import (
 )
 
 // stream is one direction of a connection on a realistic network, and the tcptime.Path of its sender. It outlives its
-// Conn while it has frames to retransmit. Its times are those at which frames leave.
+// Conn while it has frames to retransmit. All its times are the times at which frames are sent.
 type stream struct {
 	nw       *Network
 	conn     uint64
@@ -25,7 +25,7 @@ type stream struct {
 	aborted    bool // The socket is gone, and its machine responds with resets.
 }
 
-// TimerLabel ends the label of the choices about the retransmissions of a link.
+// TimerLabel is the suffix of the labels of the choices about a link's retransmissions.
 const TimerLabel = "/timer"
 
 // maxConnectTime is how long a node waits for the response to a SYN.
@@ -58,7 +58,7 @@ func (nw *Network) addStreams(conn uint64, from, to *Endpoint) *stream {
 	return a
 }
 
-// sendOnStream takes a frame whose time is that of its sending.
+// sendOnStream sends a frame on its stream. f.At is the time of sending.
 func (nw *Network) sendOnStream(from, to *Endpoint, f Frame) {
 	defer func(before int64) { nw.sendingAt = before }(nw.sendingAt)
 	nw.sendingAt = f.At
@@ -144,7 +144,8 @@ func (s *stream) unackedSince() int64 {
 	return 0
 }
 
-// settle updates the timeouts of the connection. If the connection has ended, it forgets both streams once they idle.
+// settle updates the timeouts of the connection. If the connection has ended, it forgets both streams once they are
+// idle.
 func (s *stream) settle() {
 	if conn := s.nw.conns[s.conn]; conn != nil {
 		s.nw.setTimers(conn)
@@ -252,8 +253,8 @@ func (s *stream) TimedOut(retransmissions int) {
 	}
 }
 
-// BlackHole makes the present connections of a node to some peers, or else to all, drop everything for good. It returns
-// their number.
+// BlackHole makes the current connections of a node to the given peers, or to all peers if none is given, drop all
+// frames from now on. It returns the number of these connections.
 func (nw *Network) BlackHole(n *Endpoint, peers ...*Endpoint) (count int) {
 	for _, s := range nw.streamsOf(n) {
 		if !s.blackHoled && (len(peers) == 0 || slices.Contains(peers, s.to)) {
@@ -265,7 +266,7 @@ func (nw *Network) BlackHole(n *Endpoint, peers ...*Endpoint) (count int) {
 	return count
 }
 
-// Move gives a machine that is off another address. Nothing that was sent to the old one arrives.
+// Move gives a machine that is off another address. Nothing that was sent to the previous address arrives.
 func (nw *Network) Move(n *Endpoint, address uint64) {
 	nw.BlackHole(n)
 	n.Address, n.Pending = address, nil

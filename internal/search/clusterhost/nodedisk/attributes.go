@@ -13,12 +13,12 @@ import (
 type attributeChange struct {
 	number uint64 // the number of the operation that made the change
 	stack  string // the program's stack at that operation, if known
-	// What the file had before.
+	// The attributes of the file before the change.
 	mode     uint64
 	extended map[string][]byte
 }
 
-// setAttributes follows a record that sets the permissions and the time of a file, or changes an extended attribute.
+// setAttributes applies a record that sets the permissions and the time of a file, or changes an extended attribute.
 func (i *inode) setAttributes(r record) {
 	before := attributeChange{r.Number, r.stack, i.mode, i.extended}
 	i.touched = r.Number

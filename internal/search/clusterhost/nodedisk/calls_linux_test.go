@@ -19,8 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// isolate runs the test again in a private mount namespace, where only its temporary folder can be changed. There it
-// returns a program of testdata. Here it returns nothing, when the test has ended there.
+// isolate runs the test again in a private mount namespace, where only its temporary folder can be changed. Inside the
+// namespace, it returns the binary of a program of testdata. Outside, it waits for that run and returns "".
 func isolate(t *testing.T, program string) (binary string) {
 	t.Helper()
 	if flag.NArg() > 0 {
@@ -46,7 +46,7 @@ func isolate(t *testing.T, program string) (binary string) {
 	return ""
 }
 
-// stamps describes the files of a folder so that any change shows: it would give one another change time.
+// stamps describes the files of a folder with their ctimes, so that any change shows.
 func stamps(t *testing.T, folder string) (all []string) {
 	t.Helper()
 	require.NoError(t, filepath.Walk(folder, func(path string, info fs.FileInfo, err error) error {

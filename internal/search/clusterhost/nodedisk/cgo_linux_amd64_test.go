@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// losesUnsynced lets a power cut take all that it may.
+// losesUnsynced makes a power cut lose everything that was not synced.
 type losesUnsynced struct{}
 
 func (losesUnsynced) Choose(choice.Choice) int { return 1 }

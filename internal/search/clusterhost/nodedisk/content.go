@@ -7,7 +7,7 @@ const pageSize = 4096
 // page is a part of a file. It is never changed once a content has it, so contents share pages.
 type page [pageSize]byte
 
-// content is what a file contains. Pages that it lacks, and what follows its size in the last one, are zeros.
+// content is what a file contains. Missing pages are zeros, and so are the bytes beyond its size in the last page.
 type content struct {
 	size  int64
 	pages map[int64]*page // by number
@@ -91,10 +91,10 @@ type change struct {
 // begin returns the offset of the first byte that has changed, as far as it is known.
 func (c *change) begin() int64 { return max(c.offset, c.first*pageSize) }
 
-// end returns the offset behind the pages, or the end of the file.
+// end returns the offset after the pages, or the end of the file.
 func (c *change) end() int64 { return min(c.size, (c.first+int64(len(c.pages)))*pageSize) }
 
-// grows reports whether the change makes a file of a size longer.
+// grows reports whether the change extends a file of the given size.
 func (c *change) grows(size int64) bool {
 	return c.resizes && c.size > size || !c.resizes && c.end() > size
 }

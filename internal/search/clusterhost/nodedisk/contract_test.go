@@ -20,7 +20,8 @@ import (
 )
 
 // This file has the contract of both disk models, sim.Disk and this package's. A store that is tested in the simulator
-// and then as a program must meet the same rules. It covers what both have: the files of one folder.
+// and then as a program must meet the same rules. The contract covers what both models support: the files of one
+// folder.
 
 const contractSector = 512
 
@@ -36,7 +37,7 @@ type diskCall struct {
 type diskModel struct {
 	name         string
 	crash        func(t require.TestingT, calls []diskCall, chooser choice.Chooser) (before, after map[string]string)
-	orderedNames bool // a change of names survives only if all earlier ones do
+	orderedNames bool // a change of names survives only if all earlier changes do
 }
 
 func diskModels() []diskModel {
@@ -216,7 +217,8 @@ func padded(content string, from, until int) string {
 }
 
 // allows reports whether a crash may leave a content. The file is cut into pieces at the ends of its sectors, and at
-// the sizes that it has had. It ends with a piece, and each piece is that of one of its versions.
+// the sizes that it has had. The content must end at the end of a piece, and each piece must match one of the file's
+// versions.
 func (f *specFile) allows(content string) bool {
 	var cuts []int
 	for _, version := range f.versions {
@@ -240,7 +242,8 @@ func (f *specFile) allows(content string) bool {
 	return true
 }
 
-// allows reports whether a crash may leave these contents under some names, which all lead where they did at one time.
+// allows reports whether a crash may leave these contents under some names. All names must refer to the files that they
+// referred to at one moment.
 func (d specDisk) allows(contents map[string]string, names ...string) bool {
 	return slices.ContainsFunc(d, func(folder map[string]*specFile) bool {
 		return !slices.ContainsFunc(names, func(name string) bool {
@@ -277,8 +280,8 @@ func drawDiskCalls(t *rapid.T, names []string) []diskCall {
 	return calls
 }
 
-// A program reads what it has written. A crash with the default choices takes nothing. Any other keeps what was
-// synced, tears no sector, invents no data, and follows from its choices.
+// A program reads what it has written. A crash with the default choices loses nothing. Any other crash keeps what was
+// synced, tears no sector, invents no data, and is determined by its choices.
 func TestDiskContractACrashTakesOnlyWhatWasNotSynced(t *testing.T) {
 	names := []string{"a", "b", "c"}
 	for _, model := range diskModels() {
@@ -318,7 +321,7 @@ func TestDiskContractACrashShowsEachMissingSync(t *testing.T) {
 	stored := []diskCall{{verb: "create", name: "a"}, write("a", 0, "oo"), syncA, syncNames}
 	for name, c := range map[string]struct {
 		calls []diskCall
-		want  []string // all contents of a
+		want  []string // all possible contents of the file a
 	}{
 		"a torn write":       {[]diskCall{write("a", 0, "nn")}, []string{"oo", "no", "on", "nn"}},
 		"reordered writes":   {[]diskCall{write("a", 0, "x"), write("a", 1, "y")}, []string{"oo", "xo", "oy", "xy"}},

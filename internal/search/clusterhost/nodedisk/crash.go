@@ -9,9 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Lost is what a loss of power has taken from a disk.
+// Lost is what a disk has lost in a power cut.
 type Lost struct {
-	Names, Changes int // changes of names, and of what files contain, that are lost at least in part
+	Names, Changes int // changes of names, and of file contents, that are lost at least in part
 	Losses         []Loss
 	// Outside has the files that have changed without a record: by another program, or by C code with threads.
 	// They are kept as they are.
@@ -24,7 +24,7 @@ type Loss struct {
 	Stack string // the program's stack at the lost change, if known; overlay.ParseStack reads it
 }
 
-// maxLosses is how many a Lost lists. The last ones matter most.
+// maxLosses is how many losses a Lost lists. The last losses matter most.
 const maxLosses = 100
 
 func (l *Lost) add(what, stack string) {
@@ -59,7 +59,7 @@ func evenly(n int) []uint32 {
 	return weights
 }
 
-// What a loss of power may take.
+// What a power cut may lose.
 const (
 	losesNothing = iota
 	losesAll     // Everything that was not synced is lost.
@@ -100,8 +100,8 @@ type crash struct {
 	sector    int64
 	ordered   bool
 	outcome   int
-	folders   map[*inode]map[string]*inode // names in folders, where they differ from those that are stored
-	left      map[*inode]*inode            // the new file for each old one
+	folders   map[*inode]map[string]*inode // the entries of folders, where they differ from the stored entries
+	left      map[*inode]*inode            // the surviving inode for each inode before the crash
 	lost      Lost
 	row       lossRow
 	journaled uint64 // changes of attributes up to this operation are kept

@@ -41,7 +41,7 @@ type Faults struct {
 
 // Status is what has happened to a disk.
 type Status struct {
-	Operations, Syncs      uint64 // in all lives of the node
+	Operations, Syncs      uint64 // counted across all restarts of the node
 	Cut                    bool   // the power has failed at the operation that CutPower has set
 	After                  bool   // the power has failed after that operation took effect
 	Stack                  string // the program's stack at the power cut, for overlay.ParseStack
@@ -67,14 +67,14 @@ type Disk struct {
 	latest  *powerCut // the latest power cut, or nil
 	failed  error     // the error of reading records, if any
 	pipes   []*os.File
-	written time.Time // the time of the latest WriteFile; zero if a process has got or lost the disk since
+	written time.Time // time of the latest WriteFile; zero if a process has got or released the disk since
 
 	hasGuest bool      // the latest program was given the disk by PrepareGuest
 	owner    int       // the user who gets the files that the host writes; see Guest.Owner
 	original *Original // snapshot files that the next read adds to state, or nil
 }
 
-// Validate returns an error if there is no such disk.
+// Validate returns an error if the options are invalid.
 func (o Options) Validate() error {
 	if o.Sector != 0 && o.Sector != 512 && o.Sector != pageSize {
 		return fmt.Errorf("a disk has sectors of %d bytes: must be 512 or %d", o.Sector, pageSize)
@@ -142,8 +142,8 @@ func (d *Disk) disconnect() {
 }
 
 // Prepare gives the disk to a process that has not been started yet: a program that was built with an overlay, and that
-// an overlay.Run starts. No other process may have the disk then. Files that others have put into the folder are on the
-// disk from now on.
+// an overlay.Run starts. No other process may have the disk then. Files that were put into the folder by other means
+// count as synced from now on.
 func (d *Disk) Prepare(command *exec.Cmd) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
@@ -317,8 +317,8 @@ func (d *Disk) CutPowerAtSync(sync uint64) {
 	d.shared.CutSync, d.shared.CutAfter = d.shared.Syncs+sync, 0
 }
 
-// FailSync makes a sync of the program fail, the next of which has the number 1. What it was to write is lost, and
-// later syncs do not write it, as on Linux. If cut is not 0, the power fails so many operations later.
+// FailSync makes a sync of the program fail; the next sync has the number 1. The data that the sync was to write is
+// lost, and later syncs do not write it, as on Linux. If cut is not 0, the power fails cut operations later.
 func (d *Disk) FailSync(sync, cut uint64) {
 	d.shared.FailSync, d.shared.CutLater = d.shared.Syncs+sync, cut
 }
@@ -345,8 +345,8 @@ func (d *Disk) Status() Status {
 	}
 }
 
-// Corrupt inverts every bit of the sector of a file that has an offset, as a disk does that returns wrong data. It does
-// nothing if there is no such sector. The name begins at the node's root.
+// Corrupt inverts every bit of the sector at an offset of a file, like a disk that returns wrong data. It does nothing
+// if there is no such sector. The name begins at the node's root.
 func (d *Disk) Corrupt(name string, offset int64) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()

@@ -78,16 +78,16 @@ func eachData(file *os.File, from, until int64, visit func(number int64, data []
 // A comparer finds unrecorded changes, by comparing the real files with the state that the records describe.
 type comparer struct {
 	state *state
-	// outside is called with each file that something else has changed.
+	// outside is called with each file that has changed without a record.
 	outside func(name string)
 	skipped string // a path that is left out
 	only    string // if set, only this file and the folders above it are compared
-	owner   int    // who gets each file; see Guest.Owner
+	owner   int    // the user who is to own each file; see Guest.Owner
 	// setsTimes sets each file's modification time from the records, after a program that has left real times.
 	setsTimes bool
 }
 
-// compare compares a folder with what is known of it, and takes over the differences.
+// compare compares a real folder with the state, and updates the state with the differences.
 func (c comparer) compare(folder *inode, path string) error {
 	if rest, isAbove := strings.CutPrefix(c.only, path+"/"); isAbove {
 		name, _, _ := strings.Cut(rest, "/")
@@ -195,7 +195,7 @@ type writer struct {
 	inodes  map[uint64]*inode // by their inode numbers in that folder
 	// In the targets of absolute symbolic links, the folder from is replaced by the folder to.
 	from, to string
-	owner    int  // who gets each file; see Guest.Owner
+	owner    int  // the user who is to own each file; see Guest.Owner
 	patches  bool // a file that exists gets only the pages that differ
 
 	top string // the folder that has the root of the disk; replace removes nothing through a link or mount below it
@@ -205,8 +205,8 @@ func newWriter(linksFrom, linksTo string) writer {
 	return writer{written: map[*inode]string{}, inodes: map[uint64]*inode{}, from: linksFrom, to: linksTo}
 }
 
-// replace writes a file or folder where the machine has an old one. Either may be nil. A folder that both have stays,
-// because to remove and make folders is most of the cost of a power cut.
+// replace writes the file or folder i at a path where the machine has old. Either may be nil. A folder that both have
+// stays, because removing and creating folders is most of the cost of a power cut.
 func (w writer) replace(old, i *inode, path string) error {
 	if w.patches && old != nil && i != nil && old.isPlainFile() && i.isPlainFile() {
 		return w.patch(old, i, path)
@@ -248,7 +248,7 @@ func (w writer) patch(old, i *inode, path string) error {
 	return w.finish(i, path)
 }
 
-// write writes a file or folder where the machine has none.
+// write writes a file or folder at a path that does not exist yet.
 func (w writer) write(i *inode, path string) error {
 	if first := w.written[i]; first != "" {
 		return os.Link(first, path)
@@ -308,7 +308,7 @@ func (w writer) finish(i *inode, path string) error {
 	return setModified(path, i.modified)
 }
 
-// writeFile gives a file a content in place of an old one. It creates a file that does not exist.
+// writeFile changes the content of a file from old to c. It creates the file if it does not exist.
 func writeFile(path string, old, c *content) error {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -39,7 +39,7 @@ func listFolder(t *testing.T, w writer, root string) (lines []string) {
 		require.NoError(t, err)
 		_, number, mode := identify(info)
 		require.Equal(t, mode, w.inodes[number].mode, path)
-		data, _ := os.ReadFile(path) // a folder has none
+		data, _ := os.ReadFile(path) // empty for a folder
 		lines = append(lines, fmt.Sprintf("%s %o %v %q", path[len(root):], mode, info.ModTime(), data))
 		return nil
 	}))

@@ -126,7 +126,7 @@ func (d *Disk) Move(folder string) error {
 	if len(folder) >= len(d.shared.Root) {
 		return fmt.Errorf("the path %s is too long for a disk", folder)
 	}
-	// Links that a Go program has made contain the old folder. The new one may also be on another file system.
+	// Links that a Go program has made contain the previous folder. The new folder may also be on another file system.
 	if d.shared.Operations > 0 || os.Rename(d.Folder, folder) != nil {
 		root, w, err := d.copyTo(folder)
 		if err == nil {
@@ -154,7 +154,7 @@ type Original struct {
 	// Source is a folder of the machine that has the files of this folder, and never changes.
 	Source  string
 	Entries []Original
-	// Data is the content of a file that Source lacks. It is nil for all others.
+	// Data is the content of a file that Source lacks. It is nil for all other files.
 	Data []byte
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodedisk"
 )
 
-// The same holds for a program that is not written in Go.
+// This is TestFilesAsInTheKernel for a program that is not written in Go.
 func TestFilesOfGuestsAsInTheKernel(t *testing.T) { guestComparison(t, "sequences").run() }
 
 // The files that a guest finds in the folder of its test can be locked, changed and then removed like its own.

@@ -39,8 +39,8 @@ type inode struct {
 	original uint64 // the real inode number of an Original whose content is unchanged, or 0
 	source   string // the real file that has the content; until load, now and disk have only the size
 
-	// touched is the number of the latest operation that changed the inode. allocated is the latest that changed
-	// metadata which is needed to find the data, such as the size. See state.sync.
+	// touched is the number of the latest operation that changed the inode. allocated is the number of the latest
+	// operation that changed metadata which is needed to find the data, such as the size. See state.sync.
 	touched, allocated uint64
 
 	folder *inode // folder and name are one of the file's names, as programs see it; nil if there is none
@@ -81,7 +81,7 @@ func (i *inode) permissions() fs.FileMode {
 	return mode
 }
 
-// path returns a name of the file from the root on, as programs see it, or nothing if it has none.
+// path returns a name of the file from the root on, as programs see it, or "" if the file has no name.
 func (i *inode) path() string {
 	if i.name == "/" {
 		return "/"
@@ -169,7 +169,7 @@ func (i *inode) sync(number uint64, from, until int64) (allocates bool) {
 	last := -1
 	for at := range i.changes {
 		if i.changes[at].number <= number && (whole || i.changes[at].resizes) {
-			last = at // a later change of the size must not be made before earlier ones
+			last = at // a later change of the size must not be applied before earlier changes
 		}
 	}
 	for at := range i.changes[:last+1] {

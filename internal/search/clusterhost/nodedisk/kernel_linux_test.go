@@ -26,10 +26,10 @@ import (
 
 const (
 	sequencesPerProcess = 100
-	maxDifferences      = 5 // that a test reports
+	maxDifferences      = 5 // the most differences that a test reports
 )
 
-// sequence and call are the input of testdata/sequences, which has what they mean.
+// sequence and call are the input of the program in testdata/sequences, which documents their fields.
 type sequence struct {
 	Number   int
 	SyncsAll bool
@@ -60,19 +60,19 @@ var anyCalls = rapid.Custom(func(t *rapid.T) []call {
 var (
 	anyNumber  = rapid.IntRange(0, 1<<12)
 	anyNumbers = rapid.SliceOfN(anyNumber, 12, 12)
-	// Most paths have one name. Others have dots and slashes, and any name may be a link.
+	// Most paths have one component. Some have dots and slashes, and any component may be a link.
 	anyPath = rapid.OneOf(
 		rapid.StringMatching(`/?[abc]`), rapid.StringMatching(`(a/)?[abc]`),
 		rapid.StringMatching(`/?(([abc]|a|\.|\.\.)/){0,3}([abc]|[abc]/|\.|\.\.)|/`))
 )
 
-// comparison runs the program sequences with the kernel, and with a node.
+// comparison runs the program in testdata/sequences on the real kernel, and on a node.
 type comparison struct {
 	*testing.T
 	binary, kind string
 	simulate     func(c comparison, input []byte) string
 	marshal      func([]sequence) ([]byte, error)
-	native       syscall.SysProcAttr // of the run with the kernel
+	native       syscall.SysProcAttr // attributes of the process that runs on the real kernel
 }
 
 func marshalJSON(all []sequence) ([]byte, error) { return json.Marshal(all) }
@@ -121,8 +121,8 @@ func (c comparison) run() {
 	require.Empty(c, unseen, "steps that have never succeeded")
 }
 
-// confirm asks the kernel again, which draws ports at random and may be late with a packet. If it still has other
-// results than a node, the test fails with as few calls as it can find.
+// confirm runs a sequence on the kernel again, because the kernel draws ports at random and may be late with a packet.
+// If its results still differ from the node's, the test fails with as few calls as it can find.
 func (c comparison) confirm(s sequence, got string) (same bool) {
 	_, want := c.natively(s)
 	for i := len(s.Calls) - 1; i >= 0 && want[0] != got; i-- {
@@ -154,7 +154,7 @@ func (c comparison) encode(all []sequence) []byte {
 	return input
 }
 
-// folder returns a new one with the file input, and a function that removes it.
+// folder returns a new folder that contains the file "input", and a function that removes the folder.
 func (c comparison) folder(input []byte) (name string, remove func()) {
 	name = c.TempDir()
 	require.NoError(c, os.WriteFile(filepath.Join(name, "input"), input, 0o644))
@@ -189,9 +189,9 @@ func simulateFiles(c comparison, input []byte) string {
 	})
 }
 
-// simulateOnDisk returns what the program prints, with a line for each durable fact that a power cut has taken.
+// simulateOnDisk returns what the program prints, with a line for each piece of synced state that a power cut has lost.
 func simulateOnDisk(c comparison, input []byte, run func(disk *nodedisk.Disk, args ...string) string) string {
-	seed := choice.HashString(0, string(input[:min(len(input), 20)])) // that has the number of the first sequence
+	seed := choice.HashString(0, string(input[:min(len(input), 20)])) // includes the first sequence's number
 	folder, remove := c.folder(nil)
 	defer remove()
 	disk, err := nodedisk.New(folder, "a", nodedisk.Options{Strict: seed%2 == 0})

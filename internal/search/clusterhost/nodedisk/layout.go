@@ -8,9 +8,9 @@ const (
 	maxShownFiles = 1 << 20
 )
 
-// guestDisk lies behind shm.Disk in the shared memory. It outlives the processes.
+// guestDisk follows shm.Disk in the shared memory. It outlives the processes.
 type guestDisk struct {
-	started      bool // the first process of this life has run
+	started      bool // the first process since the node's latest start has run
 	unrecorded   bool // the host wants no records
 	instantSyncs bool // a sync takes no time unless the disk is slow
 
@@ -23,7 +23,7 @@ type guestDisk struct {
 	files     [maxShownFiles]shownFile
 }
 
-// shownFile is what a guest sees of a file in place of its real number and time.
+// shownFile is what a guest sees of a file in place of its real inode number and time.
 type shownFile struct {
 	device, inode uint64
 	modified      int64  // valid if hasTime is set

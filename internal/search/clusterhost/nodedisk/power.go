@@ -24,7 +24,7 @@ type powerCut struct {
 // ErrNoPowerCut is returned by CrashAgain before the first Crash.
 var ErrNoPowerCut = errors.New("its power has not failed yet")
 
-// Crash makes the disk what it is after a loss of power. The chooser decides what that takes. No process may use the
+// Crash applies a power cut to the disk. The chooser decides which unsynced changes are lost. No process may use the
 // disk.
 func (d *Disk) Crash(chooser choice.Chooser) (Lost, error) {
 	d.lock.Lock()
@@ -53,8 +53,8 @@ func (d *Disk) CrashAgain(chooser choice.Chooser) (lost Lost, isNew bool, err er
 	return d.draw(chooser)
 }
 
-// draw decides what the latest loss of power has left. Each draw has streams of choices of its own, so that a failure
-// can be reduced to the one that matters.
+// draw decides what the latest power cut has left. Each draw has its own streams of choices, so that a failure can be
+// shrunk to the draw that matters.
 func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 	cut, label := d.latest, d.node+"/disk/"
 	cut.draws++
@@ -104,7 +104,7 @@ func (d *Disk) replace(root *inode) error {
 	return d.makeFolders("/tmp", "/etc")
 }
 
-// Copy writes what is on the disk to a new folder, as it is if nothing is lost.
+// Copy writes the files of the disk to a new folder, including the changes that are not synced.
 func (d *Disk) Copy(folder string) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
@@ -112,7 +112,7 @@ func (d *Disk) Copy(folder string) error {
 	return err
 }
 
-// copyTo also returns the root of the copy, and the writer that knows the numbers of its files.
+// copyTo is like Copy, and also returns the root of the copy, and the writer that knows the inode numbers of its files.
 func (d *Disk) copyTo(folder string) (*inode, writer, error) {
 	w := newWriter(d.Folder, folder)
 	if _, err := d.catchUp(); err != nil {

@@ -78,11 +78,11 @@ func count(output, pattern string) int {
 	return n
 }
 
-// lastSync is the number of the last sync of a file in the program stores, of kind rename: it syncs three folders
-// first, and then a file and a folder for each number.
+// lastSync is the number of the last file sync that the test program "stores" makes for the kind "rename". The program
+// syncs three folders first, and then a file and a folder for each number that it stores.
 const lastSync = 3 + 2*20 - 1
 
-// What is right loses nothing that it has stored. What lacks a step does, or can no longer be opened.
+// A correct store loses nothing that it has stored. A store that omits a step loses data, or cannot be opened again.
 func TestLossesOfPowerFindMissingSteps(t *testing.T) {
 	const seeds = 25 // power cuts for each kind of store
 	binary := build(t, "stores")
@@ -90,7 +90,7 @@ func TestLossesOfPowerFindMissingSteps(t *testing.T) {
 		kind    string
 		options nodedisk.Options
 		faults  nodedisk.Faults
-		sync    uint64 // that fails
+		sync    uint64 // the number of the sync that fails
 		fails   bool
 	}{
 		{kind: "rename"},
@@ -171,7 +171,7 @@ func TestLossesNameTheProgram(t *testing.T) {
 	require.Equal(t, "main.renamed.add", overlay.ParseStack(last.Stack)[0].Function)
 }
 
-// everythingLost answers every question by the alternative that follows the default.
+// everythingLost picks the first non-default alternative of every choice, so that a power cut loses all unsynced data.
 type everythingLost struct{}
 
 func (everythingLost) Choose(c choice.Choice) int { return min(1, c.Alternatives-1) }
@@ -212,7 +212,7 @@ func TestInotifyHasTheEventsOfTheKernel(t *testing.T) {
 	require.Equal(t, 3, strings.Count(n.run("times"), "true"), "in the next life")
 }
 
-func TestASyncOfMemoryCoversItWhileOthersWrite(t *testing.T) {
+func TestASyncOfMappedMemoryHoldsDuringConcurrentWrites(t *testing.T) {
 	n := newNode(t, build(t, "watches"), 1, nodedisk.Options{})
 	require.Equal(t, "meanwhile\n", n.run("mapped"))
 	_, err := n.Crash(everythingLost{})

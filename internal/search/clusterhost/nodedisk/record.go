@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// record is one change of a disk. Files and folders are the numbers of their inodes.
+// record is one change of a disk. Files and folders are identified by their inode numbers.
 type record struct {
 	shm.Record
 	name, second string
@@ -22,7 +22,7 @@ func bytesOf(head *shm.Record) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(head)), recordHeadSize)
 }
 
-// cutRecord returns the first of some records, and the others.
+// cutRecord returns the first record in records, and the remaining bytes.
 func cutRecord(records []byte) (r record, rest []byte, err error) {
 	if copy(bytesOf(&r.Record), records) < recordHeadSize {
 		return r, nil, errors.New("the disk's records end too early")

@@ -29,7 +29,7 @@ var spares struct {
 	roots []string
 }
 
-// NewStandard is New for a disk with the folders that every Linux has.
+// NewStandard is like New, for a disk with the folders that every Linux has.
 func NewStandard(folder, node string, options Options) (*Disk, error) {
 	reused := takeSpare(filepath.Join(folder, rootName))
 	d, err := New(folder, node, options)

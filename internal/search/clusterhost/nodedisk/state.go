@@ -21,7 +21,7 @@ type state struct {
 	journaled uint64            // changes of attributes up to this operation are on the disk
 }
 
-// nameChange is a change of names that the file system makes as a whole.
+// nameChange is a change of names that the file system makes atomically.
 type nameChange struct {
 	number  uint64 // the number of the operation that made the change
 	what    string // "the renaming of /a to /b"
@@ -175,8 +175,8 @@ func (s *state) keepNames(number uint64) {
 	s.names = slices.Delete(s.names, 0, at)
 }
 
-// keepNamesIn brings the changes of a folder's names up to an operation to the disk. A renaming has a name in another
-// folder, too: earlier changes of that name come first, or they would undo it later.
+// keepNamesIn brings the changes of a folder's names up to an operation to the disk. A rename may also change a name in
+// another folder. Earlier changes of that name must reach the disk first, or they would undo the rename later.
 func (s *state) keepNamesIn(folder *inode, number uint64) {
 	needed := map[entry]bool{} // the keys have only a folder and a name
 	kept := make([]bool, len(s.names))
@@ -201,7 +201,7 @@ func (s *state) keepNamesIn(folder *inode, number uint64) {
 	s.names = left
 }
 
-// sync follows a sync of a file or folder.
+// sync applies the record of a sync of a file or folder.
 //
 // ext4 writes changes of names to its journal in their order. A sync writes the journal up to the latest change of the
 // file's own inode, and so keeps the names that were changed before that. POSIX promises only that the names in a

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// program does to a disk what a program's system calls would, and says it in records.
+// program simulates a program's system calls on a disk, by producing their records.
 type program struct {
 	state     *state
 	operation uint64
@@ -96,7 +96,7 @@ func (p *program) link(from, to string) {
 	p.do(record{Record: shm.Record{Kind: shm.Linked, File: p.number(from), Folder: p.folder(to)}, name: path.Base(to)})
 }
 
-// text returns a content, in which n equal bytes of a long run are one letter and "…".
+// text formats a content. A long run of equal bytes becomes one letter and "…".
 func text(c content) string {
 	b := make([]byte, c.size)
 	for number, p := range c.pages {
@@ -146,11 +146,11 @@ func describe(found map[string]string) string {
 	return strings.Join(parts, " ")
 }
 
-// missingSync is a program that misses a sync, or none, and what may be there after a loss of power.
+// missingSync is a test case: a program that may lack a sync, and the states that a power cut may leave.
 type missingSync struct {
 	name         string
 	use          func(p *program)
-	ext4, strict []string // strict nil: the same
+	ext4, strict []string // the possible states; a nil strict means the same as ext4
 }
 
 func missingSyncsOfContent() []missingSync {
@@ -327,7 +327,7 @@ func TestALossOfPowerShowsWhatAMissingSyncAllows(t *testing.T) {
 	}
 }
 
-// nothingLost answers every question by its default.
+// nothingLost picks the default of every choice.
 type nothingLost struct{}
 
 func (nothingLost) Choose(choice.Choice) int { return 0 }

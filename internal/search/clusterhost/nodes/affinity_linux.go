@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// An affinity keeps the host of a run and its nodes on one CPU. They take turns thousands of times a second, and to
-// wake a process on another CPU costs more than most windows. It only saves time: errors are ignored.
+// An affinity keeps the host of a run and its nodes on one CPU. They take turns thousands of times a second, and waking
+// a process on another CPU takes longer than most turns. The affinity only saves time, so errors are ignored.
 type affinity struct {
 	cpu          int
 	one, allowed unix.CPUSet

@@ -11,7 +11,7 @@ import (
 
 // While faults are injected, each message and each write has a choice whether a fault follows it. A random seed never
 // chooses the fault. Only an Aim does, which the search creates after it has seen the event in an earlier run. A
-// failure file records these choices like any others.
+// failure file records these choices like all other choices.
 
 // A Trigger is a kind of event at which a fault can be aimed, with the node that the fault is for.
 type Trigger struct {
@@ -22,12 +22,13 @@ type Trigger struct {
 
 	Node  string
 	Kinds []string // Kinds are the requested kinds of faults that can be aimed.
-	// Left is how long the disturbance lasted after the trigger's first event. An aimed fault restarts that count.
+	// Left is how long faults were still injected after the trigger's first event. An aimed fault restarts that count.
 	Left time.Duration
 	// Operations is, for a program's first start, the number of its disk operations in the time Left; otherwise 0.
 	Operations int
 	OfWorkload bool // OfWorkload says that a ready workload has asked for the faults.
-	// Places is nil unless the trigger stands for all places of a run whose test has asked for holds.
+	// Places is nil unless the trigger stands for all places in the source where a run may hold a goroutine. A run has
+	// such a trigger if its test has asked for holds.
 	Places map[Place]PlaceUse
 }
 
@@ -114,7 +115,7 @@ type trigger struct {
 type writes struct {
 	operations, syncs uint64
 	received          messageKind // received is the kind of the latest message for the node.
-	life              uint64      // life is the number of its process.
+	life              uint64      // life is the number of the node's current process.
 }
 
 func (ts *triggers) all() []Trigger {
@@ -180,7 +181,8 @@ func (e triggerEvent) String() string {
 	}
 }
 
-// describe returns the event for a report. String names it in failure files, and so cannot change.
+// describe returns the event for a report. It is separate from String, whose text is stored in failure files and so
+// cannot change.
 func (e triggerEvent) describe() string {
 	if e.timing == AfterSending && e.peer.program.Guest != nil && strings.HasPrefix(string(e.kind), "0x") {
 		e.kind = "a request" // The report has the statements, which say more than the first byte.
@@ -188,7 +190,7 @@ func (e triggerEvent) describe() string {
 	return e.String()
 }
 
-// trigger counts an event, and plans the fault that is aimed at it for a moment.
+// trigger counts an event. If a fault is aimed at the event, it plans the fault for the time at.
 func (ts *triggers) trigger(e triggerEvent, at int64) {
 	current := ts.injector.disturbed
 	if !e.node.isServer() || len(current.kinds) == 0 {

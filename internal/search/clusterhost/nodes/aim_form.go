@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// A Form is what a search decides about an aimed fault, so that it can try the different ones in turn.
+// A Form is the variant of an aimed fault that a search has chosen. The search tries the different forms in turn.
 type Form struct {
 	Kind      uint8 `json:"kind"`                // Kind is an index of Trigger.Kinds.
 	Length    uint8 `json:"length"`              // The fault lasts for 100 ms << Length.
@@ -26,7 +26,7 @@ func (f Form) answer(question string) (answer uint8, ok bool) {
 type WeightedForm struct {
 	Form
 	Weight float64
-	Long   bool // Long says that the fault lasts for much of the rest of the disturbance.
+	Long   bool // Long says that the fault lasts for much of the remaining time with faults.
 }
 
 // shapeWeights prefer partitions that isolate a node from the other servers, but not from its clients.
@@ -55,9 +55,9 @@ func (t Trigger) KindWeight(kind int) float64 {
 // endingKinds are the faults that end the process of a node.
 var endingKinds = []string{PowerCut, sim.FaultCrash.String(), gracefulRestart, sim.FaultVanish.String()}
 
-// Forms returns the forms of the fault at a position of Kinds.
+// Forms returns the forms of the fault t.Kinds[kind].
 //
-// A node that has ended should be back soon, so that its recovery is disturbed, too. Other faults should outlast the
+// A node that has ended should be back soon, so that its recovery gets faults, too. Other faults should outlast the
 // timeouts of the program, which are not known: they last for half of the time that is left.
 func (t Trigger) Forms(kind int) []WeightedForm {
 	name := t.Kinds[kind]
@@ -87,7 +87,7 @@ func (t Trigger) Forms(kind int) []WeightedForm {
 		default:
 			forms = append(forms, f)
 		}
-		if lasts >= t.Left { // The fault already outlasts the disturbance, so longer faults add nothing.
+		if lasts >= t.Left { // The fault already outlasts the time with faults, so longer faults add nothing.
 			break
 		}
 	}

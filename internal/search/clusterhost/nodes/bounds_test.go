@@ -13,8 +13,8 @@ func rangeOf[T cmp.Ordered](values ...T) string {
 	return fmt.Sprint(slices.Min(values), " to ", slices.Max(values))
 }
 
-// Users choose their timeouts by these bounds, which package sim/cluster documents. A wider one fails correct programs,
-// and a narrower one hides bugs. Do not edit this table: give a fault with other bounds a new name.
+// Users choose their timeouts by these bounds, which package sim/cluster documents. A wider bound fails correct
+// programs, and a narrower bound hides bugs. Do not edit this table: give a fault with other bounds a new name.
 func TestFaultsKeepTheirReleasedBounds(t *testing.T) {
 	for _, bound := range []struct{ name, released, now string }{
 		{"the length of a fault", "100ms to 12.8s", rangeOf(shortest, shortest<<(lengths-1))},

@@ -133,7 +133,8 @@ func (c *cluster) boot(n *node) error {
 	return nil
 }
 
-// runWindow lets some nodes run their windows at the same time.
+// runWindow lets some nodes run their windows at the same time. A window is an interval of virtual time in which a node
+// runs without the host.
 func (c *cluster) runWindow(running ...*node) {
 	for _, n := range running {
 		c.grant(n)
@@ -207,7 +208,7 @@ func (c *cluster) await(n *node) {
 	c.outcome.results = append(c.outcome.results, p.result)
 }
 
-// route takes what a node has sent, and says when it arrives.
+// route takes the frames that a node has sent, and decides when they arrive.
 func (c *cluster) route(n *node) {
 	c.outcome.readLog(n)
 	c.followLocal(n)
@@ -223,7 +224,8 @@ func (c *cluster) route(n *node) {
 			c.net.NoteSocket(n.Endpoint, f)
 		case to == hostAddress:
 			c.clock.At(f.At+int64(c.net.MinLatency), func() { c.toHost(n, f) })
-		case c.net.Realistic && c.roster.isDead(to) && c.net.Conn(f.Conn) == nil: // A connection retransmits in vain.
+		// A connection retransmits without success.
+		case c.net.Realistic && c.roster.isDead(to) && c.net.Conn(f.Conn) == nil:
 		case receiver != nil && f.Kind == shm.FrameCallers:
 			c.guests.noteCallers(f)
 		case receiver != nil:
@@ -359,7 +361,7 @@ func (c *cluster) finish() {
 	c.record.finished()
 }
 
-// clear removes all nodes but the test, and all faults: the next subtest begins.
+// clear removes all faults, and all nodes except the test, before the next subtest begins.
 func (c *cluster) clear() {
 	c.injector.stop()
 	c.injector.livelock = livelock{}

@@ -14,7 +14,7 @@ import (
 // process might find a real engine.
 const DockerPort = 12375
 
-// container is what a node has in addition if the test has started it through Docker.
+// container is the additional state of a node that the test has started through Docker.
 type container struct {
 	program    control.Request // program starts the server. The node has a copy only while the container is up.
 	inSetup    bool            // inSetup says that the server has had no work since it was started; see dbwire.Setup.
@@ -27,7 +27,7 @@ type container struct {
 // dockerClient is the peer of a server for the commands that run in its container.
 var dockerClient = &node{Endpoint: &network.Endpoint{Name: "docker", Address: hostAddress}}
 
-// Refusal is something that a test has asked of the simulated Docker in vain.
+// Refusal is a request of a test that the simulated Docker has refused.
 type Refusal struct {
 	What string        // "the image mongo:8"
 	At   time.Duration // At counts from the start of the run. It is 0 if the time is not known.

@@ -21,7 +21,7 @@ import (
 )
 
 // This file has the contract of both fault planners, the nemesis of package sim and injector.disturb: what searching,
-// shrinking and replaying rely on. No process runs, so it leaves out crashes, which end one.
+// shrinking and replaying rely on. No process runs here, so the contract leaves out crashes, which end a process.
 
 const (
 	faultsLast = 20 * time.Second
@@ -34,10 +34,10 @@ type plannedFault struct {
 	at   time.Duration
 }
 
-// look is what is wrong with a cluster at one moment.
+// look is a snapshot of the faults that a cluster has at one moment.
 type look struct {
 	paused, cutOff bool
-	skews          []time.Duration // of the wall clocks that are wrong
+	skews          []time.Duration // the offsets of the wall clocks that are wrong
 }
 
 // plan is what a planner has done.
@@ -162,8 +162,8 @@ func drawKinds(t *rapid.T) []sim.FaultKind {
 	return rapid.SliceOfNDistinct(rapid.SampledFrom(sharedKinds()), 2, 4, rapid.ID).Draw(t, "kinds")
 }
 
-// Only the kinds that were asked for begin, only in their time, and all are over afterwards. The recorded choices give
-// the same run, and the default choices no fault.
+// Only the requested kinds of faults begin, only in the requested time, and all are over afterwards. The recorded
+// choices give the same run, and the default choices give no fault.
 func TestPlannerContractFaultsFollowFromChoicesAndEnd(t *testing.T) {
 	forEachPlanner(t, func(t *testing.T, run planner) {
 		require.Empty(t, run(t, sharedKinds(), choice.NewReplayer(nil, nil)).faults)
@@ -181,7 +181,7 @@ func TestPlannerContractFaultsFollowFromChoicesAndEnd(t *testing.T) {
 	})
 }
 
-// Shrinking takes back one choice at a time. That removes one episode or one kind, and moves no other fault.
+// Shrinking resets one choice at a time to its default. That removes one episode or one kind, and moves no other fault.
 func TestPlannerContractRemovingAFaultMovesNoOther(t *testing.T) {
 	forEachPlanner(t, func(t *testing.T, run planner) {
 		rapid.Check(t, func(t *rapid.T) {
@@ -203,13 +203,14 @@ func TestPlannerContractRemovingAFaultMovesNoOther(t *testing.T) {
 			if strings.Contains(key, "/on ") {
 				require.ElementsMatch(t, slices.DeleteFunc(all, isOfKind), left)
 			} else {
-				require.LessOrEqual(t, len(all)-len(left), 1) // none, if its slot begins too late
+				require.LessOrEqual(t, len(all)-len(left), 1) // 0 if the episode's slot begins too late
 			}
 		})
 	})
 }
 
-// As in swarm testing, each kind is in some runs and not in others. Faults take effect, with the same strengths.
+// As in swarm testing, each kind occurs in only some runs. Faults take effect, with the same strengths in both
+// planners.
 func TestPlannerContractASearchMeetsEveryKindAndStrength(t *testing.T) {
 	const seeds = 60
 	forEachPlanner(t, func(t *testing.T, run planner) {

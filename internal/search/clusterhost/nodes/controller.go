@@ -237,7 +237,7 @@ func (h *controller) addMachine(r control.Request) (control.Reply, error) {
 	return control.Reply{Strict: h.c.disks.Strict}, h.c.addNamed(r.Node)
 }
 
-// start starts a program on a node, which may be a new one.
+// start starts a program on a node, and adds the node if it is new.
 func (c *cluster) start(r control.Request) error {
 	if c.roster.named(r.Node) == nil {
 		if err := c.addNamed(r.Node); err != nil {
@@ -274,7 +274,7 @@ func (c *cluster) start(r control.Request) error {
 	return nil
 }
 
-// useDisk does what a test asks for that is about the disk of a node.
+// useDisk serves a test's request about the disk of a node.
 func (h *controller) useDisk(n *node, r control.Request) (reply control.Reply, err error) {
 	switch {
 	case r.Action == control.CutPower:

@@ -6,9 +6,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// Debugger is called before each process of a node starts, and returns nil if the process is to run as usual.
-// Otherwise the process waits before its first goroutine runs, until attach has attached a debugger to it or has
-// returned. The run does not go beyond the end of the process until attach has returned.
+// Debugger is called before each process of a node starts, and returns nil if the process is to run as usual. Otherwise
+// the process waits before its first goroutine runs, until attach has attached a debugger to it or has returned. When
+// the process ends, the run waits until attach has returned.
 type Debugger func(node string) (attach func(pid int))
 
 // prepare changes the run of a process that is to be debugged. The watchdog does not learn of that process.

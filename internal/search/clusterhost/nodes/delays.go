@@ -11,19 +11,20 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// delays draws the delays of installed programs' replies, commits and threads. These happen without a disturbance.
+// delays draws the delays of installed programs' replies, commits and threads. These happen even if the test asks for
+// no faults.
 type delays struct {
 	run         *Run
 	roster      *roster
 	choices     *choices
 	outcome     *outcome
 	repliesLeft int           // number of replies that may still be delayed
-	sum         time.Duration // of the delays since slow replies have begun
+	sum         time.Duration // total of the delays since slow replies have begun
 	concurrent  bool          // slow replies have begun, and not ended
 	conflict    bool          // see control.EndSlowReplies
 }
 
-// draw returns 0 or one of some lengths. The first weight belongs to 0.
+// draw returns 0 or one of the given lengths. weights[0] is the weight of 0.
 func (dl *delays) draw(stream *choice.Stream, weights []uint32, lengths []time.Duration) (delay time.Duration) {
 	if answer := stream.Ask(dl.choices.chooser, len(weights), weights); answer > 0 {
 		delay = lengths[answer-1]
@@ -35,8 +36,8 @@ func (dl *delays) draw(stream *choice.Stream, weights []uint32, lengths []time.D
 // IsTiming reports whether a kind of fault is a delay that every search has, without being asked for it.
 func IsTiming(kind string) bool { return kind == slowReply || kind == slowCommit }
 
-// Slow replies: two requests to a service race if one of them stops between two of its statements while
-// the other one continues. Delays of goroutines seldom do that: they are short, and most fall into the service's start.
+// Slow replies: two requests to a service race if one request stops between two of its statements while the other
+// request continues. Delays of goroutines seldom do that: they are short, and most fall into the service's start.
 
 // slowReply is the kind of these faults. SerialEquivalence asks for them while its requests are under way.
 const slowReply = "slow reply"
@@ -83,14 +84,15 @@ func (dl *delays) drawReplyDelay(r reply) time.Duration {
 	return delay
 }
 
-// Slow commits: computing takes no virtual time, so a statement outside of a transaction block would be
-// atomic. On a real server, others run between its snapshot and the end of its commit. Within a block, the latency of
-// the network leaves that gap already.
+// Slow commits: computing takes no virtual time, so a statement outside of a transaction block would be atomic. On a
+// real server, other statements run between its snapshot and the end of its commit. Within a block, the latency of the
+// network leaves that gap already.
 
 // slowCommit is the kind of these faults. A test does not have to ask for them.
 const slowCommit = "slow commit"
 
-// commitDelays are the times of an fsync, on an idle and on a busy disk. The second spans the opening of a connection.
+// commitDelays are the times of an fsync, on an idle and on a busy disk. The second is long enough to open a
+// connection.
 var commitDelays = [...]time.Duration{2 * time.Millisecond, 20 * time.Millisecond}
 
 // commitState is what slow commits need to know of a connection.
@@ -135,13 +137,14 @@ func (dl *delays) drawCommitDelay(server, client *node, s *commitState, at int64
 	return delay
 }
 
-// Delayed threads: a thread or process of an installed program would handle a whole request before the next one
-// arrives. A delay before a system call lets another overtake it.
+// Delayed threads: a thread or process of an installed program would handle a whole request before the next request
+// arrives. A delay before a system call lets another thread overtake it.
 
-// threadDelayTimes span the usual latency of the network, and the handling of a request that uses it.
+// threadDelayTimes range from the usual latency of the network to the time for handling a request that uses the
+// network.
 var threadDelayTimes = [...]time.Duration{100 * time.Microsecond, 2 * time.Millisecond, 20 * time.Millisecond}
 
-// drawThreadDelay delays a quarter of the first calls of a class, and later ones less and less often.
+// drawThreadDelay delays a quarter of the first calls of a class, and later calls less and less often.
 func (dl *delays) drawThreadDelay(n *node, class fmt.Stringer, task int32, at int64) time.Duration {
 	if dl.roster.finished || dl.roster.muted {
 		return 0

@@ -19,7 +19,7 @@ const deployedSeed = 1
 
 var deployedDelays = overlay.Strategy{Every: 1000, Ranked: 16}
 
-// A search runs each test at least four times. This is one run of each, with faults and delays.
+// A search would run each test at least four times. This test runs each only once, with faults and delays.
 func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
 	need.Compiler(t)
 	forEachTest(t, deployed, func(t *testing.T, run Run, name string) {
@@ -41,7 +41,7 @@ const (
 	variedPlans    = 400
 )
 
-// Each night has other seeds. A failure prints its plan, which can be added to the written ones.
+// The nightly CI run uses new seeds each time. A failure prints its plan, which can be added to the handwritten plans.
 func TestVariedPlansOnSimulatedMachines(t *testing.T) {
 	need.Full(t)
 	need.Compiler(t)

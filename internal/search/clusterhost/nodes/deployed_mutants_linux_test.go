@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 
-// These mutants are not among the others, because their runner changes only a test, and not the programs that it
-// builds. A rule of the oracle must catch each, and not the expectation of its plan.
+// These mutants are not run by the project's mutant runner, which changes only a test, and not the programs that the
+// test builds. Each mutant must be caught by a rule of the oracle, and not by the expectation of its plan.
 func TestPlansCatchTheirMutants(t *testing.T) {
 	paths, err := filepath.Glob(filepath.Join(deployed, "testdata", "mutants", "*.txtar"))
 	require.NoError(t, err)

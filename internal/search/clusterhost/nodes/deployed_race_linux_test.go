@@ -29,7 +29,8 @@ func TestOurOwnBinaryHasNoDataRace(t *testing.T) {
 		result.Output, observedTest)
 }
 
-// This mutant is not among the others, because their runner changes only a test, and not the programs that it builds.
+// This mutant is not run by the project's mutant runner, which changes only a test, and not the programs that the test
+// builds.
 func TestADroppedLockIsADataRace(t *testing.T) {
 	text, err := os.ReadFile("testdata/gate-reports-without-its-lock.txtar")
 	require.NoError(t, err)

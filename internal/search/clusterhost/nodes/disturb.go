@@ -59,11 +59,12 @@ type machines interface {
 	publishNames()
 }
 
-// A disturbance has faults from the moment at which a test asks for them until it calls Calm.
+// A disturbance is the period with faults: from the moment at which a test asks for them until it calls Calm.
 //
 // For each kind, time is divided into slots, and half of the slots have an episode on average. Tests take milliseconds
-// or hours, so each slot is twice as long as the slot before, unless there is a pace. Episodes are drawn as in package
-// sim: each kind has a stream of choices for each question, and the nth choice of a stream belongs to the nth slot.
+// or hours, so each slot is twice as long as the slot before, unless the test has set a pace. Episodes are drawn as in
+// package sim: each kind has a stream of choices for each question, and the nth choice of a stream belongs to the nth
+// slot.
 type disturbance struct {
 	kinds  []string // kinds are the requested kinds that have episodes, and so can be aimed.
 	on     []string // on are the requested kinds that this run injects at random moments.
@@ -86,7 +87,7 @@ const (
 	moments    = 16 // An episode begins at one of these moments of its slot.
 	places     = 1 << 16
 	strengths  = 4
-	lengths    = 8 // Each length of an episode is twice the one before.
+	lengths    = 8 // Each length of an episode is twice the previous length.
 	shortest   = 100 * time.Millisecond
 	sides      = 4
 	operations = 16 // The power may fail at one of the next operations.
@@ -127,8 +128,8 @@ type episode struct {
 	starting  *node // starting is the node whose first start the episode interrupts, or nil.
 }
 
-// nodeFaults has the function that begins an episode of each kind on a node whose program runs. That function returns
-// the one that ends the episode, or nil if there is nothing to undo. Partitions and actions also have episodes.
+// nodeFaults has the function that begins an episode of each kind on a node whose program runs. That function returns a
+// function that ends the episode, or nil if there is nothing to undo. Partitions and actions also have episodes.
 var nodeFaults = map[string]func(*injector, *episode, *node) (undo func()){
 	PowerCut:                      (*injector).failPower,
 	gracefulRestart:               (*injector).restartGracefully,
@@ -145,8 +146,8 @@ var nodeFaults = map[string]func(*injector, *episode, *node) (undo func()){
 	sim.FaultLookup.String():      (*injector).disturbLookups,
 }
 
-// disturb injects faults of some kinds from now on. In one run of two, a kind is left out if there are others: some
-// failures need the absence of a fault.
+// disturb injects faults of some kinds from now on. If there are several kinds, each is left out in half of the runs,
+// because some failures need the absence of a fault.
 func (in *injector) disturb(names []string) error {
 	for _, name := range names {
 		if nodeFaults[name] == nil && name != sim.FaultPartition.String() && !isReplyKind(name) && !isAction(name) {
@@ -179,7 +180,7 @@ func (in *injector) disturb(names []string) error {
 	return nil
 }
 
-// disturbNodes injects the faults that a test asks for, into all servers or those that it names.
+// disturbNodes injects the faults that a test asks for, into all servers or into the servers that it names.
 func (in *injector) disturbNodes(r control.Request) (control.Reply, error) {
 	chosen := in.roster.allNamed(r.Nodes)
 	if len(chosen) < len(r.Nodes) {
@@ -219,7 +220,8 @@ func (in *injector) calm() {
 	}
 }
 
-// stop is for the end of a run or a subtest: it sets the effects of the faults that last, and no more begin.
+// stop is for the end of a run or a subtest: it records the effects of the faults in progress, and lets no further
+// fault begin.
 func (in *injector) stop() {
 	in.limit, in.pace = faultLimit{}, pace{}
 	in.operator.wake(control.Reply{Absent: true})
@@ -291,7 +293,7 @@ func (e *episode) drawVariant(draw func(what string, alternatives int) int) {
 	}
 }
 
-// episodeQuestion ends the label of the choice whether a slot has a fault.
+// episodeQuestion is the suffix of the label of the choice whether a slot has a fault.
 const episodeQuestion = "episode"
 
 // DrawsFault reports whether a choice decides that a fault begins at a random moment. It is false for the choices of

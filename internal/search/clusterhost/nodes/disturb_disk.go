@@ -7,10 +7,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// diskFaults are the faults that a disk has at one time, by their causes. The key nil has those that the test has set.
+// diskFaults are the faults that a disk has at one time, by their causes. The key nil has the faults that the test has
+// set.
 type diskFaults map[*overlay.Fault]nodedisk.Faults
 
-// combined returns what all of them do: delays add up, and the highest rate of errors counts.
+// combined returns the joint effect of all faults: delays add up, and the highest rate of errors counts.
 func (active diskFaults) combined() (all nodedisk.Faults) {
 	for _, f := range active {
 		all = nodedisk.Faults{Failing: max(all.Failing, f.Failing), Full: all.Full || f.Full, Slow: all.Slow + f.Slow}

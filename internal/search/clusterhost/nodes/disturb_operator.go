@@ -30,7 +30,7 @@ func (in *injector) awaitAction(r control.Request, respond func(control.Reply)) 
 	}
 }
 
-// beginAction lets the operator act, unless it is busy. It acts at the node if that is one of its servers.
+// beginAction lets the operator act, unless it is busy. It acts on the node n if n is one of its servers.
 func (o *operator) beginAction(e *episode, n *node) {
 	if o.respond == nil {
 		return

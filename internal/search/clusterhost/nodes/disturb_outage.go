@@ -35,7 +35,7 @@ func (in *injector) noteWrite() {
 	}
 }
 
-// isWaiting reports whether no fault, action or hold may begin because of an outage.
+// isWaiting reports whether an outage currently prevents new faults, actions and holds.
 func (d *disturbance) isWaiting(now int64) bool {
 	return d.waitsOutOutages && now-d.written > int64(minOutage)
 }

@@ -16,8 +16,8 @@ type pace struct {
 	length time.Duration // how long the clients run and faults are injected
 	slot   time.Duration // the length of a slot, for each kind of fault
 	gap    time.Duration // the mean time between two faults of any kind
-	// focus selects the node that gets most faults and actions, or is 0. Many bugs need several on one node, such as
-	// a shutdown during a snapshot on a slow disk, while the other nodes continue to serve.
+	// focus selects the node that gets most faults and actions, or is 0. Many bugs need several faults on one node,
+	// such as a shutdown during a snapshot on a slow disk, while the other nodes continue to serve.
 	focus int
 }
 
@@ -29,14 +29,14 @@ const (
 	slotSizes = 6 // Each slot size is half the previous size, and the last is a control.Beat.
 	minGap    = 500 * time.Millisecond
 	maxGap    = 4 * time.Second
-	offsets   = 16 // A fault begins up to this many milliseconds after a beat, while its requests are in flight.
+	offsets   = 16 // A fault begins up to this many ms after a control.Beat, while requests are in flight.
 
 	spreadEvery = 4 // With a focus, one episode in this many may still hit any node.
 )
 
 // drawLength draws the duration of a workload, for control.DrawLength. The candidates double from r.Min to r.Max. Their
-// weights make a search spend about equal virtual time on each, and twice as much on the longest. A run that interrupts
-// a program's first start always draws the shortest.
+// weights make a search spend about equal virtual time on each candidate, and twice as much on the longest. A run that
+// interrupts a program's first start always draws the shortest.
 func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Duration {
 	weights := []uint32{1}
 	for r.Min > 0 && r.Min<<(len(weights)-1) < r.Max && !interruptsStart {
@@ -79,8 +79,8 @@ func (in *injector) focusNode() *node {
 	return nil
 }
 
-// slotOf returns the slot of a kind, or 0 without a pace. Actions are more frequent than faults: they leave the servers
-// running, and most of their bugs need a fault at the same time.
+// slotOf returns the slot length of a kind, or 0 without a pace. Actions are more frequent than faults: they leave the
+// servers running, and most of their bugs need a fault at the same time.
 func (p pace) slotOf(kind string) time.Duration {
 	if isAction(kind) {
 		return min(p.slot, max(p.slot/4, 2*control.Beat))
@@ -90,7 +90,7 @@ func (p pace) slotOf(kind string) time.Duration {
 
 func slotSize(answer int) time.Duration { return control.Beat << (slotSizes - 1 - answer) }
 
-// gapOf returns the mean time between two faults. Every second slot of a kind has one.
+// gapOf returns the mean time between two faults. On average, every second slot of a kind has a fault.
 func gapOf(slot time.Duration, kinds int) time.Duration { return 2 * slot / time.Duration(kinds) }
 
 // slotWeights allows the slots that give a run at least two faults, and the servers some time between them.

@@ -18,7 +18,7 @@ const (
 	shapeCutOff   = iota // some servers are cut off from all other nodes, and from the test
 	shapeSplit           // the servers are split in two
 	shapeBusiest         // the busiest server is alone
-	shapeOneWay          // some servers hear the others and are not heard, or the opposite
+	shapeOneWay          // some servers can only receive from the other servers, or only send to them
 	shapeBridge          // the servers are split in two, except for one server that reaches both sides
 	shapeFlapping        // a split comes and goes
 	shapeLossy           // some servers lose packets, also the packets of clients
@@ -33,7 +33,7 @@ var (
 )
 
 // shapeOf returns the partition of an episode among at least one server. A shape that needs more servers than there are
-// becomes a simpler one.
+// is replaced by a simpler shape.
 func shapeOf(e *episode, servers []string, busiest string) *network.Partition {
 	bits := min(len(servers), 15)
 	subset := func(mask int) (side []string) {

@@ -21,7 +21,7 @@ var errNotRealistic = errors.New("it needs a realistic network: call UseRealisti
 
 var slowLookups = [strengths]time.Duration{100 * time.Millisecond, time.Second, 5 * time.Second, 10 * time.Second}
 
-// actOnRealisticNetwork does what a test can ask for only on such a network.
+// actOnRealisticNetwork serves the requests of a test that need a realistic network.
 func (c *cluster) actOnRealisticNetwork(r control.Request) error {
 	defer c.publishNames()
 	switch n := c.roster.named(r.Node); {
@@ -58,7 +58,7 @@ func (c *cluster) actOnRealisticNetwork(r control.Request) error {
 	return nil
 }
 
-// blackHole hits all connections of a node, or those to one peer.
+// blackHole drops the packets of all connections of a node, or of its connections to one peer.
 func (in *injector) blackHole(e *episode, n *node) func() {
 	var peers []*network.Endpoint
 	if conns := in.net.ConnsOf(n.Endpoint); len(conns) > 0 && e.side%2 == 1 {

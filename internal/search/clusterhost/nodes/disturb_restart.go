@@ -77,9 +77,9 @@ func (in *injector) beginShutdown(n *node, s shutdown, fault *overlay.Fault) {
 	})
 }
 
-// requireShutdowns fails the run unless the programs that are shutting down as the faults end exit within a time.
-// Otherwise the kill would hide a deadlock. A Go program prints its goroutines first, unless it handles SIGQUIT.
-// With 0, the programs keep their grace periods.
+// requireShutdowns fails the run unless the programs that are shutting down when the faults end exit within the given
+// time. Otherwise the kill at the end of the grace period would hide a deadlock. A Go program prints its goroutines
+// first, unless it handles SIGQUIT. If within is 0, the programs keep their grace periods.
 func (in *injector) requireShutdowns(within time.Duration) {
 	for _, n := range in.roster.nodes {
 		s := n.shutdown
@@ -126,7 +126,7 @@ func (in *injector) endShutdown(n *node) {
 	})
 }
 
-// continueRolling stops the next node of a rolling restart. It skips those that another fault has stopped.
+// continueRolling stops the next node of a rolling restart. It skips nodes that another fault has stopped.
 func (in *injector) continueRolling(s shutdown) {
 	next := slices.IndexFunc(s.remaining, (*node).canShutDown)
 	if s.disturbance.ended || next < 0 {
@@ -144,7 +144,8 @@ func (in *injector) continueRolling(s shutdown) {
 }
 
 // replyWhenRestarted replies to the calls of Calm, unless a program is still shutting down. Calm promises that all
-// programs run, and killing one before its grace period has ended would be a crash that the test has not asked for.
+// programs run, and killing a program before its grace period has ended would be a crash that the test has not asked
+// for.
 func (in *injector) replyWhenRestarted(calls ...func(control.Reply)) {
 	in.calming = append(in.calming, calls...)
 	if slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.shutdown != nil }) {

@@ -194,7 +194,7 @@ func (d *docker) containerGone(n *node) {
 	c := d.c
 	for _, id := range slices.Sorted(maps.Keys(d.conns)) {
 		if conn := d.conns[id]; conn.node == n {
-			c.clock.At(max(c.clock.Now, n.Ran)+int64(c.net.MinLatency), conn.end) // after what the server has sent
+			c.clock.At(max(c.clock.Now, n.Ran)+int64(c.net.MinLatency), conn.end) // after the server's last frames
 		}
 	}
 	if !n.ending || n.container.stopping {

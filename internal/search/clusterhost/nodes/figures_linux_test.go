@@ -52,7 +52,7 @@ func built(t *testing.T, folder, test string) Run {
 	return run
 }
 
-// measured returns such a run, whose programs are built.
+// measured is like built, but also builds the programs that the test starts.
 func measured(t *testing.T, folder, test string) Run {
 	t.Helper()
 	need.Full(t)
@@ -94,7 +94,7 @@ func TestFiguresOfSpeed(t *testing.T) {
 	}
 }
 
-// TestFiguresOfAStart logs the processor time of a node from start to end, and of an ordinary process of its program.
+// TestFiguresOfAStart logs the CPU time of a node from start to end, and of an ordinary process of its program.
 func TestFiguresOfAStart(t *testing.T) {
 	const nodes = 20
 	run := measured(t, starts, "TestStarts")
@@ -116,7 +116,7 @@ func TestFiguresOfAStart(t *testing.T) {
 }
 
 // TestFiguresOfDatabases logs the median CPU time of a run with PostgreSQL, a schema, two services and two requests,
-// and with 200 more tables. They take turns in blocks, so that both meet the same load.
+// and of the same run with 200 more tables. The two alternate in blocks, so that both meet the same machine load.
 func TestFiguresOfDatabases(t *testing.T) {
 	const block, runs = 5, 150
 	need.Full(t)
@@ -141,7 +141,7 @@ func median(times []time.Duration) time.Duration {
 	return slices.Sorted(slices.Values(times))[len(times)/2]
 }
 
-// cost is what something has taken: real time, and processor time of this process and of those that it has started.
+// cost is the real time that something has taken, and the CPU time of this process and of its children.
 type cost struct{ real, host, nodes time.Duration }
 
 func (c cost) all() time.Duration { return c.host + c.nodes }

@@ -26,7 +26,7 @@ var startKinds = []string{sim.FaultCrash.String(), PowerCut}
 // firstStarts lets faults be aimed at the first starts of Go programs.
 type firstStarts struct {
 	injector *injector
-	unseen   []*firstStart // the starts that are not yet offered, since the test has only prepared other nodes so far
+	unseen   []*firstStart // starts that are not yet offered, since the test has only prepared other nodes so far
 	offered  []*firstStart // the starts that a workload has followed, so that faults can be aimed at them
 }
 
@@ -112,7 +112,8 @@ func (fs *firstStarts) countOperations() {
 	}
 }
 
-// disturb serves control.DisturbStart. The faults begin now if one is aimed at a first start, or in one run of four.
+// disturb serves control.DisturbStart. The faults begin now if a fault is aimed at a first start, and otherwise in one
+// run of four.
 func (fs *firstStarts) disturb(r control.Request) (control.Reply, error) {
 	defer fs.release()
 	in := fs.injector

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// noteExcusedExit adds a gap for an exit that would fail the run if the program had not got a signal earlier.
+// noteExcusedExit records a gap, something that the run has not checked: an exit that would fail the run if the program
+// had not got a signal earlier.
 func (o *outcome) noteExcusedExit(n *node) {
 	if n.excused && n.code > 0 && len(n.waiting) == 0 {
 		o.addGap(fmt.Sprintf("the exit of %s with code %d, some time after a signal", n.Name, n.code),
@@ -18,7 +19,8 @@ func (o *outcome) noteExcusedExit(n *node) {
 	n.excused = false
 }
 
-// notePolling records the innermost lines of a goroutine that has kept a node busy, if the node has found one.
+// notePolling records the innermost lines of a goroutine that has kept a node busy, if the node has found such a
+// goroutine.
 func (o *outcome) notePolling(n *node, stack *shm.Point) {
 	const maxFrames = 3
 	var places []string

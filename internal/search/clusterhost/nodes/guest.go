@@ -83,7 +83,7 @@ func databaseKind(from, to *node, data []byte) messageKind {
 	return messageKind(name)
 }
 
-// serverKind returns which database a node runs, or nothing for any other program.
+// serverKind returns which database a node runs, or "" for any other program.
 func (n *node) serverKind() control.GuestKind {
 	switch {
 	case n.program.Guest == nil:
@@ -96,8 +96,8 @@ func (n *node) serverKind() control.GuestKind {
 }
 
 // isServerTraffic reports whether two nodes run the same database, so that they exchange replication and heartbeats.
-// Reports leave these out, and the search aims no fault at one of their messages: there are so many that few faults
-// would be left for the requests of clients. Faults of whole nodes and links still hit them.
+// Reports leave these messages out, and the search aims no fault at them: there are so many that few faults would be
+// left for the requests of clients. Faults of whole nodes and links still hit them.
 func isServerTraffic(a, b *node) bool {
 	kind := a.serverKind()
 	return kind != "" && kind == b.serverKind()

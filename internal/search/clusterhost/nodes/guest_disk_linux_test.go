@@ -85,7 +85,7 @@ func hasLoss(result overlay.Result, file string) bool {
 	})
 }
 
-// losesAll takes the second alternative of each choice: a power cut then takes all that was not synced.
+// losesAll takes the second alternative of each choice: a power cut then loses everything that was not synced.
 type losesAll struct{}
 
 func (losesAll) Choose(c choice.Choice) int { return min(1, c.Alternatives-1) }

@@ -18,11 +18,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// guestNode is what a node with an installed server keeps over its lives.
+// guestNode is the state that a node with an installed server keeps across restarts.
 type guestNode struct {
 	server  *servers.Server
 	program *guest.Program // the program of server, as this node starts it
-	args    []string       // the arguments that precede those in the request to start
+	args    []string       // the arguments that precede the arguments of the start request
 	files   *guest.Snapshot
 	folder  *guest.Folder
 	result  *overlay.Guest
@@ -30,7 +30,7 @@ type guestNode struct {
 
 func isInstalledProgram(name, folder string) bool { return guest.IsInstalled(name, folder) }
 
-// actOnGuest does what a test asks for that is about installed servers.
+// actOnGuest serves a test's request about installed servers.
 func (h *controller) actOnGuest(r control.Request) (reply control.Reply, err error) {
 	n := h.c.roster.named(r.Node)
 	switch {

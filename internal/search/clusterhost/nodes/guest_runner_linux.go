@@ -17,8 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// guestRunner does for one life of an installed server what the runtime of a Go node does by itself: it takes the
-// frames of a window from the memory of the process, runs the window, and leaves there what was sent.
+// guestRunner does for one process of an installed server what the runtime of a Go node does by itself: it takes the
+// frames of a window from the shared memory, runs the window, and stores the sent frames in that memory.
 type guestRunner struct {
 	guests  *guests
 	delays  *delays
@@ -58,7 +58,7 @@ func (r *guestRunner) run()   { r.granted = true }
 func (r *guestRunner) stop()  { r.stopped = true }
 func (r *guestRunner) close() {}
 
-// wait runs the window. The Go nodes run theirs meanwhile.
+// wait runs the window. The Go nodes run their windows meanwhile.
 func (r *guestRunner) wait() bool {
 	m, memory := r.machine, r.process.memory
 	if r.granted && !r.stopped {
@@ -85,8 +85,8 @@ func (r *guestRunner) wait() bool {
 	return false
 }
 
-// names returns what a guest knows of other nodes. A container reaches none: its peers would have the names and
-// addresses of Docker's networks.
+// names returns the function by which a guest finds the names of other nodes. A container reaches no other node,
+// because its peers would have the names and addresses of Docker's networks.
 func (r *guestRunner) names() func(uint32) string {
 	if r.node.container != nil {
 		return nil
@@ -183,7 +183,8 @@ func (r *guestRunner) accept(f frame) {
 	r.machine.Accept()
 }
 
-// noteArrival follows a connection on which a frame arrives. It reports whether a commit that follows may be slow.
+// noteArrival updates the state of a connection on which a frame arrives. It reports whether a commit that follows may
+// be slow.
 func (r *guestRunner) noteArrival(conn *guestConn, f frame) bool {
 	switch f.Kind {
 	case shm.FrameData:
@@ -207,7 +208,7 @@ func (r *guestRunner) noteArrival(conn *guestConn, f frame) bool {
 	return false
 }
 
-// take receives what the server sends.
+// take handles an event that the server sends.
 func (r *guestRunner) take(e guest.Event) {
 	f := frame{
 		Kind: e.Kind, At: e.At, Conn: e.Conn, Peer: uint64(e.Address), Port: uint64(e.Port), From: uint64(e.From),
@@ -244,7 +245,7 @@ func (r *guestRunner) take(e guest.Event) {
 	r.outbox = append(r.outbox, f)
 }
 
-// noteDial follows a connection that the server opens, and plans its timeout.
+// noteDial begins to track a connection that the server opens, and plans its timeout.
 func (r *guestRunner) noteDial(e guest.Event) {
 	r.conns[e.Conn] = &guestConn{id: e.Conn, peer: uint64(e.Address), commit: commitState{Database: db.Of("")}}
 	r.plan(frame{Kind: shm.FrameTimedOut, At: e.At + int64(e.Patience), Conn: e.Conn})
@@ -255,7 +256,7 @@ func (r *guestRunner) plan(f frame) {
 	slices.SortStableFunc(r.planned, func(a, b frame) int { return cmp.Compare(a.At, b.At) })
 }
 
-// noteSent follows a connection on which the server sends something.
+// noteSent updates the state of a connection on which the server sends something.
 func (r *guestRunner) noteSent(conn *guestConn, e guest.Event) {
 	switch e.Kind {
 	case shm.FrameData:

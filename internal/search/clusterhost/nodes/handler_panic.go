@@ -13,9 +13,10 @@ var recoveredError = regexp.MustCompile(`http2?: panic serving \S+ ` +
 	`((?:runtime error: |interface conversion: |assignment to entry in nil map|send on closed channel|close of )` +
 	`[^\n\\]*)(?:\n(goroutine \d+ .*\n(?:.+\n\t.+\n)*))?`)
 
-// noteHandlerPanic looks for a panic that net/http has recovered in a process that has ended. Only its log tells that.
-// A runtime error fails a run that otherwise passes. Another panic may be meant to drop its request, so it is a gap.
-// So is any panic of a service under windtunnel races, which compares the failed request with the serial runs.
+// noteHandlerPanic looks in the log of an ended process for a panic that net/http has recovered. A runtime error fails
+// a run that otherwise passes. Any other panic may be meant to drop its request, so it is only reported as not checked
+// (a gap). The same holds for every panic of a service under windtunnel races, which compares the failed request with
+// the serial runs.
 func (c *cluster) noteHandlerPanic(n *node) {
 	if n.output == nil {
 		return

@@ -29,7 +29,7 @@ const (
 	shortHolds = 2
 	// holdRest passes between the beginnings of any two holds, and between the holds of one node.
 	holdRest = 100 * time.Millisecond
-	// suspectShutdown is the time after which a shutdown may hang. No other fault then ends the program.
+	// suspectShutdown is the time after which a shutdown is suspected to hang. No other fault then ends the program.
 	suspectShutdown = time.Second
 )
 
@@ -44,16 +44,16 @@ func holdWeights(kind string) (times, faultLengths []uint32) {
 	case slices.Contains(endingKinds, kind):
 		return []uint32{16, 8, 2, 1}, []uint32{8, 2, 2, 1, 1}
 	}
-	// A failover needs a long hold, but that takes the place of many short ones.
+	// A failover needs a long hold, but a long hold displaces many short holds.
 	return []uint32{10, 2, 1, 1}, []uint32{1, 1, 1, 1, 1}
 }
 
 // passWeights are the weights of the choice of Hold.Pass. With them, a random seed always chooses 0, for no hold.
 var passWeights = append([]uint32{1}, make([]uint32, MaxPasses)...)
 
-// HeldKindWeight says how promising a kind of fault is during a hold. It prefers those to which the other
-// goroutines of the node react. A crash between two steps differs little from one at a write or a message, and a pause
-// holds all goroutines anyway.
+// HeldKindWeight says how promising a kind of fault is during a hold. It prefers faults to which the other goroutines
+// of the node react. A crash between two steps differs little from a crash at a write or a message, and a pause holds
+// all goroutines anyway.
 func HeldKindWeight(kind string) float64 {
 	switch {
 	case kind == gracefulRestart:
@@ -68,10 +68,10 @@ func HeldKindWeight(kind string) float64 {
 	return 0.2
 }
 
-// PlaceUse is what a run has done at a place while it was disturbed.
+// PlaceUse is what a run has done at a place while faults were injected.
 type PlaceUse struct {
 	Passes int
-	Held   []string // Held has the kind of fault that has begun during each hold, or HoldKind if none has.
+	Held   []string // Held has the kind of fault that began during each hold, or HoldKind for no fault.
 }
 
 // holder has the holds of a run. It plans no event for a hold that never begins, so a replay can omit such holds.
@@ -132,8 +132,8 @@ func (in *injector) allowHold(n *node, places *shm.Places) {
 }
 
 // isInFocus reports whether a node may hold a goroutine. If the run focuses its faults on one node, only that node may.
-// The others keep serving, so it falls behind and has to catch up. A focus on an installed server, which has no holds,
-// restricts no node.
+// The other nodes keep serving, so it falls behind and has to catch up. A focus on an installed server, which has no
+// holds, restricts no node.
 func (in *injector) isInFocus(n *node) bool {
 	focus := in.focusNode()
 	return focus == nil || focus == n || focus.program.Guest != nil

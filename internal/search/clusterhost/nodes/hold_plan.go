@@ -20,10 +20,10 @@ import (
 // main.go:60/pass 1700".
 
 // A Place selects the points at which a goroutine can be held, by the two innermost lines of their stacks outside of
-// the standard library. If the second is the zero value, it stands for any caller.
+// the standard library. If the second element is the zero value, it stands for any caller.
 type Place [2]Lines
 
-// Lines are a range of lines in the files with a name; see shm.PlaceFile.
+// Lines is a range of lines in the source files that have a given name; see shm.PlaceFile.
 type Lines struct {
 	File        string
 	First, Last int
@@ -46,7 +46,7 @@ func (l Lines) String() string {
 	return fmt.Sprintf("%s:%d-%d", l.File, l.First, l.Last)
 }
 
-// parsePlace is the opposite of Place.String.
+// parsePlace is the inverse of Place.String.
 func parsePlace(text string) (p Place, ok bool) {
 	for i, part := range strings.SplitN(text, callerSeparator, len(p)) {
 		colon := strings.LastIndexByte(part, ':')
@@ -139,8 +139,8 @@ func HoldsOf(answers map[string]int) (holds []Hold) {
 	return holds
 }
 
-// AnswerHolds returns the answer to a question about one of some holds. It is not ok for other questions. Of two holds
-// with one key, the later one counts, as with AddTo.
+// AnswerHolds returns the answer to a question about one of the given holds. ok is false for other questions. If two
+// holds have the same key, the later hold wins, as with AddTo.
 func AnswerHolds(holds []Hold, c choice.Choice) (answer int, ok bool) {
 	if !strings.HasPrefix(c.Stream.Label(), holdLabel) {
 		return 0, false

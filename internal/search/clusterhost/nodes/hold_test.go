@@ -20,7 +20,7 @@ func TestHoldsAreReadFromTheKeysOfAFailureFile(t *testing.T) {
 	answers := map[string]int{
 		"fault hold/main.go:43 from serve.go:7-9/pass 1700": 2, "fault hold/main.go:43 from serve.go:7-9/kind 1700": 1,
 		"fault hold/main.go:43 from serve.go:7-9/time 1700": 1,
-		// A damaged file plans none of these.
+		// These keys of a damaged file plan no hold.
 		"fault hold/main.go:5/kind 3": 1, "fault hold/main.go/pass 3": 1, "fault hold/main.go:x/pass 3": 1,
 		"fault hold/main.go:6/pass 3": -1, "fault hold/main.go:7/pass 3": MaxPasses + 1, "fault hold/": 1,
 		"fault hold/main.go:8/pass 18446744073709551615": 1, "fault disturb/crash/episode 3": 1,
@@ -36,7 +36,7 @@ func TestHoldsAreReadFromTheKeysOfAFailureFile(t *testing.T) {
 	}
 }
 
-// holding returns a cluster with a hold at janitor, whose questions a chooser answers.
+// holding returns a cluster with a hold at the place janitor. chooser answers the questions about the hold.
 func holding(t *testing.T, chooser choice.Chooser, faults ...string) (c *rig, a, b *node) {
 	c, a, b = threeServers(chooser)
 	c.run.Holds = []Hold{{Place: janitor, Pass: 1}}
@@ -61,7 +61,7 @@ func hold(c *rig, n *node) time.Duration {
 	return time.Duration(int64(n.countedPlaces().Until) - c.clock.Now)
 }
 
-// lastOf gives the last answer to the question about the length of a hold, and some others.
+// lastOf picks the last alternative for the length of a hold, and answers other questions from the map.
 type lastOf map[string]int
 
 func (l lastOf) Choose(c choice.Choice) int {

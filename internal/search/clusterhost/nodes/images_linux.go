@@ -83,9 +83,9 @@ func (all *images) choose(image dockerapi.Image) (*servers.Server, error) {
 	return p, nil
 }
 
-// nearest returns the newest server of the series that an image asks for. Without one, it returns the next newer
-// version, which is most likely to have what a test uses, or else the newest. Redis and Valkey replace each other,
-// and so do MySQL and MariaDB.
+// nearest returns the newest server of the series that an image asks for. If that series is not installed, it returns
+// the next newer version, which is most likely to have what a test uses, or else the newest. Redis and Valkey replace
+// each other, and so do MySQL and MariaDB.
 func nearest(candidates []*servers.Server, image dockerapi.Image) (_ *servers.Server, matches bool) {
 	own := slices.DeleteFunc(slices.Clone(candidates), func(p *servers.Server) bool {
 		return p.Name != image.Product.Name

@@ -25,7 +25,7 @@ type livelock struct {
 	messages int   // the number of messages in that second
 	usual    []int // the message counts of earlier seconds during the faults, without zeros
 	busyRate int   // the number of messages that makes a second busy; 0 until the faults have ended
-	busy     int   // the number of busy seconds in a row before the current one
+	busy     int   // the number of busy seconds in a row before the current second
 }
 
 // add counts a message.

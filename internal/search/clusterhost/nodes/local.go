@@ -28,7 +28,7 @@ type LocalServer struct {
 // IsSQLite reports whether the server only stands for a file of a Service.
 func (s LocalServer) IsSQLite() bool { return s.Kind == control.SQLite }
 
-// forwarded says where its port of localhost leads.
+// forwarded returns the entry that forwards the server's port of localhost to its node.
 func (s LocalServer) forwarded() shm.LocalServer {
 	return shm.LocalServer{LocalPort: uint64(s.Port), Address: shm.AddressOf(s.Name), Port: uint64(db.Of(s.Kind).Port)}
 }
@@ -69,8 +69,8 @@ type Local struct {
 type LocalRun struct {
 	*Local
 	Faults []string // the kinds that are injected while the test runs, not its TestMain
-	// Service is set if the servers are on the localhost of the programs that the test starts, and not on its own. The
-	// test then starts them by their names.
+	// Service is set if the servers are on the localhost of the programs that the test starts, and not on the test's
+	// own localhost. The test then starts the servers by their names.
 	Service *Service
 
 	// The run fills Refused with the calls that the simulated Docker has refused, and Exits with a description of each
@@ -86,9 +86,10 @@ type LocalRun struct {
 type Service struct {
 	Files []File // Files are on the disk of each Go program.
 	Taps  []Tap
-	// Observe gets each frame before the taps do, and again when it arrives. It may be nil.
+	// Observe gets each frame when it is sent, before any Tap does, and again when it arrives. It may be nil.
 	Observe func(Transfer)
-	// Read gets the data of each frame that Observe gets as sent, unless it is from or to a database. It may be nil.
+	// Read gets the data of each sent frame that Observe gets, unless the frame is from or to a database. It may be
+	// nil.
 	Read func(data []byte)
 	// Unreachable gets each attempt of a program to connect to an address that no node has. It may be nil.
 	Unreachable func(address, port uint64)
@@ -103,7 +104,8 @@ type File struct {
 	IsFolder bool
 }
 
-// rootOr returns the folder of the machine that an installed program sees as /, given the usual one.
+// rootOr returns the folder of the machine that an installed program sees as /. That is usual, unless Local.root is
+// set.
 func (l *LocalRun) rootOr(usual string) string {
 	if l == nil {
 		return usual
@@ -197,7 +199,7 @@ func (c *cluster) shareLocal(n *node, m memory) {
 }
 
 // followLocal acts on what the test has done in a window, before its frames are sent. A server starts when it is first
-// dialed, so a test pays only for those that it uses.
+// dialed, so a test pays only for the servers that it uses.
 func (c *cluster) followLocal(n *node) {
 	l := c.run.Local
 	if !n.isTest() || !c.run.hasLocal(n) {

@@ -21,7 +21,7 @@ type loop struct {
 	silence   silence
 }
 
-// play runs the nodes until the test ends, or the run.
+// play runs the nodes until the test or the run ends.
 func (l *loop) play(ctx context.Context) {
 	defer l.affinity.unpin()
 	for l.roster.test.process != nil && !l.outcome.failed && l.outcome.err == nil && ctx.Err() == nil {
@@ -50,7 +50,7 @@ func (l *loop) play(ctx context.Context) {
 }
 
 // extendsForLoad extends the time limit if the nodes have got little CPU time, as on a busy machine. It reports whether
-// it has.
+// it has extended the limit.
 func (l *loop) extendsForLoad() bool {
 	const (
 		share         = 4  // On an idle machine, the nodes compute for more than 1/share of the time.
@@ -110,7 +110,7 @@ func (l *loop) window(first, second, next int64) {
 	for _, n := range l.roster.nodes {
 		due, others := n.due(), first
 		if due == first {
-			others = min(second, first+latency) // The node may wake another one itself.
+			others = min(second, first+latency) // The node may itself wake another node.
 		}
 		n.until = min(next, others+latency)
 		if due < n.until {

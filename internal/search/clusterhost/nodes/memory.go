@@ -20,8 +20,8 @@ func (m memory) setName(name string) {
 	m.Value.NameLen = uint64(copy(m.Value.Name[:shm.MaxName], name))
 }
 
-// receive puts the frames that arrive before a moment where the node finds them, and returns the others. Those that do
-// not fit follow later.
+// receive copies the frames that arrive before until into the node's inbox, and returns the remaining frames. Frames
+// that do not fit are delivered later.
 func (m memory) receive(pending []frame, until int64) []frame {
 	inbox := m.Value.Inbox[:]
 	left := inbox

@@ -92,7 +92,7 @@ func pathPattern(path string) string {
 	return "/" + strings.Join(elements, "/")
 }
 
-// isWord reports whether a text is short, and has only letters and what joins them.
+// isWord reports whether a text is short, and has only letters and joining characters such as hyphens.
 func isWord(text string) bool {
 	return text != "" && len(text) <= maxKindWord && !strings.ContainsFunc(text, func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && r != '-' && r != '_' && r != '.'

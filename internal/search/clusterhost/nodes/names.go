@@ -15,13 +15,13 @@ type nameService struct {
 	moves   uint64              // the number of addresses that were given to vanished machines
 }
 
-// nextAddress returns an address of 10.255.0.0/16, which no name has by itself.
+// nextAddress returns an address of 10.255.0.0/16, a range that shm.AddressOf never uses.
 func (s *nameService) nextAddress() uint64 {
 	s.moves++
 	return 10<<24 | 255<<16 | s.moves/254%256<<8 | (1 + s.moves%254)
 }
 
-// setAddresses makes a name lead to some nodes, or to its own again.
+// setAddresses makes a name resolve to some nodes. Without nodes, the name resolves to its own address again.
 func (s *nameService) setAddresses(name string, nodes []string) error {
 	name = strings.ToLower(name)
 	switch {
@@ -82,8 +82,8 @@ func (c *cluster) shareNames(n *node, m memory) {
 	}
 }
 
-// vanish cuts the power of a machine, and gives it another address. A server on the localhost of others keeps its
-// address, because they look up no name.
+// vanish cuts the power of a machine, and gives it another address. A server that other nodes reach on their localhost
+// keeps its address, because they look up no name.
 func (c *cluster) vanish(n *node) {
 	c.cutPower(n)
 	address := n.Address

@@ -157,7 +157,7 @@ func TestTheBusiestServerIsTheLatestLeader(t *testing.T) {
 	lead(a, 2)
 }
 
-// firstPartition returns a cluster in its first partition, which lasts 12.8 s and has these further choices.
+// firstPartition returns a cluster during its first partition, which lasts 12.8 s. answers sets the other choices.
 func firstPartition(t *testing.T, answers map[string]int) *rig {
 	all := map[string]int{"fault disturb/partition/episode 0": 1, "fault disturb/partition/length 0": lengths - 1}
 	for what, answer := range answers {

@@ -73,7 +73,7 @@ func newNode(name string) *node {
 
 func (n *node) isTest() bool { return n.Name == TestName }
 
-// process is one life of a node.
+// process is a node's program from one start until it ends.
 type process struct {
 	link        runner
 	others      [2]*os.File // others are the ends of the link's pipes that the process inherits.
@@ -88,7 +88,7 @@ type process struct {
 	err         error
 }
 
-const firstPid = 5_000_000 // above every real process ID, so that a stray signal hits nobody
+const firstPid = 5_000_000 // above every real process ID, so that a stray signal reaches no process
 
 func (n *node) hasProgram() bool { return n.program.Action != "" }
 
@@ -175,8 +175,8 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 	p.command = command
 }
 
-// inherited returns the environment that a node has from the test that starts it, without what is for the test's own
-// process.
+// inherited returns the environment that a node inherits from the test that starts it, without the variables that are
+// only for the test's own process.
 func inherited(env []string) []string {
 	own := []string{
 		"TMPDIR", "GOMAXPROCS", "GODEBUG", "GORACE", "GOTRACEBACK", "WINDTUNNEL_OPS", control.TestVariable,

@@ -11,10 +11,10 @@ import (
 // restartPolicy says which exits of a node's program are expected. The program is started again after them.
 type restartPolicy struct {
 	codes []int         // the expected exit codes; empty means all
-	delay time.Duration // before the latest restart
+	delay time.Duration // the delay before the latest restart
 }
 
-// The delay doubles while the lives of a program are short, so that a crash loop costs few processes.
+// The delay doubles while a program keeps exiting soon after its start, so that a crash loop costs few processes.
 const (
 	minBackoff = 100 * time.Millisecond
 	maxBackoff = 10 * time.Second
@@ -25,7 +25,7 @@ func (p *restartPolicy) expects(code int) bool {
 	return p != nil && (len(p.codes) == 0 || slices.Contains(p.codes, code))
 }
 
-// nextDelay returns how long a program stays down that has run for some time.
+// nextDelay returns how long a program stays down after it has run for the time lived.
 func (p *restartPolicy) nextDelay(lived time.Duration) time.Duration {
 	if lived >= maxBackoff {
 		p.delay = 0
@@ -34,12 +34,12 @@ func (p *restartPolicy) nextDelay(lived time.Duration) time.Duration {
 	return p.delay
 }
 
-// asksToStop reports whether a signal is one that a supervisor sends to stop a program.
+// asksToStop reports whether a supervisor would send the signal to stop a program.
 func asksToStop(s syscall.Signal) bool {
 	return s == syscall.SIGTERM || s == syscall.SIGINT || s == syscall.SIGQUIT || s == syscall.SIGKILL
 }
 
-// exited handles the end of a program that nobody has asked for: it is started again, or fails the run.
+// exited handles an exit that nobody has asked for: the program is started again, or the run fails.
 func (c *cluster) exited(n *node, lived time.Duration) {
 	switch {
 	case n.failedOperations() > n.diskErrors: // A program may exit because its disk fails.
@@ -64,8 +64,8 @@ func (c *cluster) restartAfter(n *node, delay time.Duration) {
 }
 
 // A supervisor restarts the programs that exit in a run whose faults have disturbed their first start. Many programs
-// give up if they cannot reach a peer then. It covers the processes that began before the faults ended, so a program
-// that cannot start at all still fails the run.
+// give up if they cannot reach a peer then. The supervisor covers only the processes that began before the faults
+// ended, so a program that cannot start at all still fails the run.
 type supervisor struct {
 	restartPolicy
 	until int64 // until is when the faults ended: never while they last, and 0 in other runs.

@@ -24,14 +24,14 @@ type outcome struct {
 	failed     bool             // whether a node has broken an assertion or ended by itself
 	ended      *records.Node    // the node that has ended by itself, or nil
 	recovered  *records.Node    // the first node whose HTTP server has recovered a runtime error, or nil
-	results    []overlay.Result // of all processes, in the order of their ends
+	results    []overlay.Result // the results of all processes, in the order in which they ended
 	asserted   []overlay.Assertion
 	faults     []*overlay.Fault
 	sought     []int           // see overlay.Result; only the programs of a Service count
 	entries    []records.Entry // what the host adds to the records of the test
 }
 
-// fail ends the run with an error of the host or of its settings, which is no failure of the test.
+// fail ends the run with an error of the host or of its settings, which is not a failure of the test.
 func (o *outcome) fail(err error) {
 	if o.err == nil && err != nil {
 		o.err = fmt.Errorf("cluster: %w", err)
@@ -49,7 +49,7 @@ func (o *outcome) addChosenFault(kind string, n *node, at int64, text string) *o
 	return fault
 }
 
-// readLog takes what the assertions of a node have reported in its latest window. A broken one ends the run.
+// readLog reads what the assertions of a node have reported in its latest window. A broken assertion ends the run.
 func (o *outcome) readLog(n *node) {
 	reports, err := n.process.log.Read()
 	o.fail(err)

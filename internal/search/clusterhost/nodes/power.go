@@ -24,8 +24,8 @@ const (
 // powerCutLabel follows the name of a node in the labels of the choices of schedulePowerCut. Failure files have it.
 const powerCutLabel = "doom/"
 
-// schedulePowerCut lets the run decide when the power of a node fails during the first life of its program, and whether
-// one of its syncs fails before that. By default, nothing happens.
+// schedulePowerCut lets the run decide when the power of a node fails before its program first ends, and whether one of
+// its syncs fails before that. By default, nothing happens.
 func (in *injector) schedulePowerCut(n *node) {
 	label := n.Name + "/" + powerCutLabel
 	// number draws a number of at least 1. A program may have few disk operations or many, so each power of two is an

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
-// moduleOf returns the folder of the module whose program a binary is, or nothing if that is not known.
+// moduleOf returns the folder of the module that a binary was built from, or "" if that is not known.
 func (p *Programs) moduleOf(binary string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -23,7 +23,7 @@ func (p *Programs) moduleOf(binary string) string {
 	return folder
 }
 
-// mainFile returns the source file of a binary's main function, or nothing.
+// mainFile returns the source file of a binary's main function, or "".
 func mainFile(binary string) string {
 	file, err := elf.Open(binary)
 	if err != nil {
@@ -50,7 +50,7 @@ func mainFile(binary string) string {
 	return name
 }
 
-// moduleAbove returns the nearest folder above a file that has a go.mod, or nothing.
+// moduleAbove returns the nearest folder above a file that has a go.mod, or "".
 func moduleAbove(file string) string {
 	if !filepath.IsAbs(file) {
 		return ""

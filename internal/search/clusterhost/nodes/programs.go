@@ -72,7 +72,7 @@ func (p *Programs) Build(ctx context.Context, folder, program string) (string, e
 	return b.binary, b.err
 }
 
-// isInstalled reports whether a name means an installed program or a script, and no Go package.
+// isInstalled reports whether a name means an installed program or a script, rather than a Go package.
 func (p *Programs) isInstalled(ctx context.Context, folder, program string) bool {
 	key := [2]string{folder, program}
 	p.mu.Lock()
@@ -149,7 +149,7 @@ func (p *Programs) build(ctx context.Context, folder, program, binary string) er
 	return os.Rename(installed[0], binary)
 }
 
-// folderOf returns the folder that a program names, if it is a path and there is one.
+// folderOf returns the folder that program names, if program is the path of an existing folder.
 func folderOf(program, from string) (folder string, ok bool) {
 	folder = program
 	if strings.HasPrefix(program, ".") {

@@ -53,7 +53,7 @@ func stepAt(windows []window, at time.Duration) uint64 {
 	return windows[next].step
 }
 
-// world is the lane of what happens to no single node.
+// world is the lane of the trace for events that belong to no single node.
 const world = "world"
 
 func sinceEpoch(t int64) time.Duration { return time.Duration(t - epoch) }
@@ -173,7 +173,7 @@ func (r *record) requested(request control.Request) {
 	}
 }
 
-// asserted records that an assertion is broken, or that a node has reached what runs must reach.
+// asserted records that an assertion is broken, or that a node has reached a coverage state.
 func (r *record) asserted(a overlay.Assertion) {
 	switch {
 	case r == nil:

@@ -120,7 +120,7 @@ func (r *record) addFaults(faults []*overlay.Fault) {
 			}
 		}
 		add := func(at int64, kind trace.Kind, text string) {
-			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // 0: the step of the event before it
+			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // 0: the step of the previous event
 		}
 		began := epoch + int64(fault.At)
 		if at < 0 || slices.Contains(momentaryKinds, fault.Kind) || isAction(fault.Kind) {

@@ -42,7 +42,7 @@ func TestOneSeedRepeatsAnyCluster(t *testing.T) {
 }
 
 // requireOneHash repeats one seed, with its faults and delays. Half of the runs are on another kind of file system, if
-// there is one. Half of those in each place run several at a time, more than there are processors.
+// there is one. On each file system, half of the runs run concurrently, more of them than there are CPUs.
 func requireOneHash(t *testing.T, run Run, seed uint64, runs int) {
 	const inMemory = "/dev/shm"
 	run.Test.Seed, run.Test.DelaySeed = seed, seed
@@ -71,7 +71,7 @@ func requireOneHash(t *testing.T, run Run, seed uint64, runs int) {
 	require.Len(t, times, 1, "runs by their hash")
 }
 
-// repeat returns the results of runs with the faults of one seed, some of them at a time.
+// repeat returns the results of runs with the faults of one seed. It runs atOnce of them concurrently.
 func repeat(t *testing.T, run Run, times, atOnce int) []overlay.Result {
 	results, errs := make([]overlay.Result, times), make([]error, times)
 	var lanes sync.WaitGroup

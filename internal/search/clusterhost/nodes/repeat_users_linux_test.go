@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// ordinaryUser is neither root nor nobody. initdb requires an account, and distributions have one with this ID.
+// ordinaryUser is neither root nor nobody. initdb requires an account, and distributions have an account with this ID.
 const ordinaryUser = 1
 
 // repetition is what the runs of one test in one place have given.
@@ -33,9 +33,9 @@ type repetition struct {
 // runsPerPlace is how often each user repeats a seed in each folder.
 const runsPerPlace = 50
 
-// One seed with faults gives one run from two folders, and if root runs this, also for an ordinary user. The arguments
-// are the folder of a package, its tests with commas between them, and in the process of each user the built package.
-// The tests may start installed programs and functions, but no Go packages.
+// One seed with faults gives the same run from two folders and, if root runs this test, also for an ordinary user. The
+// arguments are the folder of a package, a comma-separated list of its tests and, in the child process of each user,
+// the test binary. The tests may start installed programs and functions, but no Go packages.
 func TestOneSeedRepeatsForAnyUser(t *testing.T) {
 	args := need.Arguments(t)
 	source, tests := args[0], strings.Split(args[1], ",")
@@ -103,7 +103,8 @@ func repeatAs(t *testing.T, user int, source, folder, binary, tests string) (res
 	return results
 }
 
-// repeatHere repeats the first seed of each test that has a fault, several at a time, so that the machine is busy.
+// repeatHere repeats, for each test, the first seed that has a fault. Several runs are concurrent, so that the machine
+// is busy.
 func repeatHere(t *testing.T, source, binary string, tests []string) {
 	results := map[string]repetition{}
 	for _, test := range tests {

@@ -30,7 +30,7 @@ func isReplyKind(kind string) bool {
 }
 
 // impliesReplies reports whether cuts, slow links and pauses also hit single replies. They do for installed servers and
-// ready workloads, which have always had these faults. Other tests may rely on the narrower bounds of those kinds.
+// ready workloads. Other tests may rely on the narrower bounds of those kinds.
 func (in *injector) impliesReplies() bool {
 	hasGuest := slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.guest != nil })
 	return in.disturbed.ofWorkload || hasGuest || in.run.hasSecondModel()
@@ -83,10 +83,10 @@ type reply struct {
 	server, client *node
 	class          dbwire.ReplyClass
 	name           string // name is the name of its request, such as "COMMIT" or "POST /orders".
-	shape          string // shape tells queries of one name apart, so that polling does not hide a rare one.
+	shape          string // shape tells queries with one name apart, so that polling does not hide a rare query.
 }
 
-// The ways in which a reply is lost, as the answers of a choice. 0 is that it arrives.
+// The ways in which a reply is lost, as the answers of a choice. The answer 0 means that the reply arrives.
 const (
 	lostByReset = iota + 1
 	lostByEOF

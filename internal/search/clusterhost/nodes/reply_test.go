@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// firstOf answers the first question of the streams whose label has a text, and gives the default to all others.
+// firstOf answers the first question of each stream whose label contains a given text, and picks the default for all
+// other questions.
 type firstOf struct {
 	label  string
 	answer int
@@ -48,7 +49,7 @@ func exchange(t *testing.T, kind string, chooser choice.Chooser) (c *rig, server
 	return c, server
 }
 
-// received returns what arrives at a node on a connection. What is late has its time.
+// received returns what arrives at a node on a connection. Late frames are shown with their arrival time.
 func received(n *node, conn uint64) string {
 	var texts []string
 	for _, f := range n.Pending {
@@ -72,7 +73,7 @@ func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
 		kind     string
 		chooser  firstOf
 		want     string
-		wantCalm string // if the faults or the test end after a second
+		wantCalm string // the result if the faults or the test end after a second
 	}{
 		{lostReply, firstOf{post, 0}, whole, ""},
 		{lostReply, firstOf{post, lostByReset}, "accept reset", ""},
@@ -152,7 +153,7 @@ func TestRepliesOfSparedNodesHaveNoFaults(t *testing.T) {
 	}
 }
 
-func TestKindsOfEpisodesHitRepliesOnlyWhereTheyAlwaysHave(t *testing.T) {
+func TestEpisodesHitRepliesOnlyForGuestsAndWorkloads(t *testing.T) {
 	for name, row := range map[string]struct {
 		action  control.Action
 		prepare func(*rig)

@@ -151,7 +151,8 @@ func (r *Run) assemble(ctx context.Context, folder string, cpu *affinity) (*clus
 	return c, &loop{run: r, clock: clock, net: net, roster: all, outcome: out, affinity: cpu, runWindow: c.runWindow}, h
 }
 
-// hasSecondModel reports whether the run replays a failure of the first or second model of the machine.
+// hasSecondModel reports whether the run replays a stored failure that was found with the first or second version of
+// the simulated machine.
 func (r *Run) hasSecondModel() bool { return r.Test.FirstModel || r.Test.SecondModel }
 
 // testFolder returns the working directory of the test, which has the files that it has written.
@@ -178,7 +179,7 @@ func (r *Run) seedOf(n *node) uint64 {
 type choices struct {
 	chooser choice.Chooser
 	streams map[string]*choice.Stream // by kind and label
-	cleared int                       // number of clusters that the test has had before this one
+	cleared int                       // number of clusters that the test has had before the current cluster
 }
 
 // label makes the name of a node or a choice unique: several subtests may use one name.
@@ -194,7 +195,7 @@ func (c *choices) choose(kind choice.Kind, label string, alternatives int) int {
 	return c.stream(kind, label).Ask(c.chooser, alternatives, nil)
 }
 
-// weighted is choose with a weight for each alternative.
+// weighted is like choose, with a weight for each alternative.
 func (c *choices) weighted(kind choice.Kind, label string, weights []uint32) int {
 	return c.stream(kind, label).Ask(c.chooser, len(weights), weights)
 }

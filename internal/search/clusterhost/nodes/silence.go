@@ -22,7 +22,7 @@ const (
 	stepsPerProcess = 500
 )
 
-// silence follows the wait of a test that has been silent for more than minSilence.
+// silence tracks the wait of a test that has been silent for more than minSilence.
 type silence struct {
 	began       int64  // began is when the test last ran.
 	workBefore  uint64 // workBefore is the work that the run had done when the silence reached minSilence.
@@ -49,7 +49,7 @@ func (l *loop) isTestStuck(first, next int64) bool {
 
 // endStuckTest makes the runtime of the test report a deadlock. at is when something would happen next in the cluster.
 func (l *loop) endStuckTest(at int64) {
-	if l.silence.explanation == "" && !l.run.hasSecondModel() { // Older failures keep their message and their key.
+	if l.silence.explanation == "" && !l.run.hasSecondModel() { // Older stored failures keep their message and key.
 		l.silence.explanation = l.explainSilence(at)
 	}
 	l.roster.test.process.memory.Value.Stuck, l.roster.test.until = 1, l.clock.Now

@@ -16,20 +16,20 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlitefile"
 )
 
-// This file has the host's access to the file of SQLite that a service has on its disk.
+// This file has the host's access to the SQLite file that a service has on its disk.
 
-// sqliteNode is the state of the node to which a service announces its statements of SQLite. That node has no process.
+// sqliteNode is the state of the node to which a service announces its SQLite statements. That node has no process.
 type sqliteNode struct {
 	*sqlite.Server
 	file, service string // the path on the disk, and the node that has the disk
 }
 
-// hasSQLite reports whether the programs of a run announce their statements of SQLite.
+// hasSQLite reports whether the programs of a run announce their SQLite statements.
 func (r *Run) hasSQLite() bool {
 	return r.Local != nil && slices.ContainsFunc(r.Local.servers, LocalServer.IsSQLite)
 }
 
-// useSQLite reads, saves, restores or shifts the service's file of SQLite, as a test has requested.
+// useSQLite reads, saves, restores or shifts the service's SQLite file, as a test has requested.
 func (h *controller) useSQLite(n *node, r control.Request) (reply control.Reply, err error) {
 	if n.sqlite == nil || h.c.roster.named(n.sqlite.service) == nil {
 		return reply, errors.New("no service has a file of SQLite")
@@ -44,7 +44,7 @@ func (h *controller) useSQLite(n *node, r control.Request) (reply control.Reply,
 		content, err = s.Read(d, func(t sqlite.Table) bool {
 			return t.Bytes <= int64(r.Number) && !slices.Contains(r.Args, t.Name)
 		})
-		reply.Output, _ = json.Marshal(content) // Plain data cannot fail.
+		reply.Output, _ = json.Marshal(content) // Encoding plain data cannot fail.
 	case r.Action == control.SaveSQLite:
 		reply.Code, err = s.Save(d)
 	case s.IsBusy(func() bool { return hasTransaction(filepath.Join(disk.Folder, filepath.Join("/", s.file))) }):

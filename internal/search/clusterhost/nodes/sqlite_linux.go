@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// hasTransaction reports whether a process writes to the database at a path of the machine, or reads from its log.
-// The offsets are those of SQLite's locks: PENDING and RESERVED in the file, and the eight locks of the log's index.
+// hasTransaction reports whether a process writes to the database at a path of the machine, or reads from its log. It
+// checks the byte ranges of SQLite's locks: PENDING and RESERVED in the file, and the eight locks of the log's index.
 func hasTransaction(real string) bool {
 	isLocked := func(name string, offset, length int64) bool {
 		file, err := os.Open(name)
@@ -29,7 +29,7 @@ func hasTransaction(real string) bool {
 	return isLocked(real, 1<<30, 2) || isLocked(real+sqlitefile.LogIndexSuffix, 120, 8)
 }
 
-// startSQLite lets a node stand for the file of a service.
+// startSQLite makes a node represent the SQLite file of a service.
 func (c *cluster) startSQLite(n *node, r control.Request) error {
 	if len(r.Args) != 1 || len(r.Nodes) != 1 {
 		return errors.New("SQLite needs a file and a service")

@@ -94,7 +94,7 @@ func (s LocalServer) prepareSQLite(setup Setup, runSetup func() error) ([]File, 
 		return nil, err
 	}
 	defer folder.Close()
-	_ = unix.Flock(int(folder.Fd()), unix.LOCK_EX) // Shards may share the folder. Not each file system has locks.
+	_ = unix.Flock(int(folder.Fd()), unix.LOCK_EX) // Shards may share the folder. Not every file system has locks.
 	for _, suffix := range sqliteSuffixes() {
 		if _, err := os.Lstat(LocalServer{File: s.File + suffix}.realPath(setup.Folder)); err == nil {
 			return nil, fmt.Errorf("--setup would change %s%s: move that file away, or leave out --setup to start "+
@@ -117,7 +117,7 @@ func (s LocalServer) prepareSQLite(setup Setup, runSetup func() error) ([]File, 
 }
 
 // isNewFile reports whether a regular file and its content were created after a moment. A file that was only moved,
-// linked or unpacked to its path is older, and may be the user's only copy.
+// linked or unpacked to its path is not new, and may be the user's only copy.
 func isNewFile(name string, began time.Time) bool {
 	var s unix.Statx_t
 	isNew := func(t unix.StatxTimestamp) bool { return !time.Unix(t.Sec, int64(t.Nsec)).Before(began) }

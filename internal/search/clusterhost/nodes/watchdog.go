@@ -11,8 +11,8 @@ import (
 
 const (
 	patience = 20 // real seconds that a node may take to finish its window before it is killed
-	// busyTime is the CPU time that a program needs within patience to count as one that computes. The Go runtime
-	// itself uses a little while all goroutines wait.
+	// busyTime is the CPU time that a program must use within patience to count as computing. The Go runtime itself
+	// uses a little while all goroutines wait.
 	busyTime = patience * time.Second / 20
 )
 

@@ -35,8 +35,8 @@ var installations = []installation{postgresInstallation, redisInstallation, mysq
 
 var found memo.Map[Server]
 
-// Find returns the first server of a kind in PATH, or else the newest one of the distribution. Without a kind, it
-// returns the program that guest.Find does.
+// Find returns the first server of a kind in PATH, or else the distribution's newest server of that kind. Without a
+// kind, it returns the program that guest.Find finds.
 func Find(kind control.GuestKind, program, folder string) (*Server, error) {
 	for _, in := range installations {
 		if in.Kind == kind {
@@ -83,8 +83,8 @@ func matching(patterns []string) (all []string) {
 	return all
 }
 
-// Installed returns every database that can be a guest: those in the folders of PATH, and then those of the
-// distribution. unusable says why others cannot.
+// Installed returns every database that can be a guest: first the databases in the folders of PATH, and then the
+// distribution's. unusable says why other databases cannot be guests.
 var Installed = sync.OnceValues(func() (all []*Server, unusable error) {
 	var names, patterns, seen []string
 	byName := map[string]installation{}

@@ -13,7 +13,7 @@ import (
 
 // A test may draw new names or passwords in each run, so only an initialization that recurs gets a snapshot.
 const (
-	snapshotAt      = 3 // the number of the use that makes the snapshot
+	snapshotAt      = 3 // the snapshot is made at this use of an initialization
 	maxSnapshots    = 16
 	maxCountedInits = 10_000
 )

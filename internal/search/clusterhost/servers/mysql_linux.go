@@ -43,7 +43,8 @@ func (p mysqlEngine) identify(printed string) error {
 }
 
 // The arguments keep a server in its folder, and make its files few and small. None of them changes what a transaction
-// sees, or what survives a power cut. A server ignores a "loose" one that its version lacks.
+// sees, or what survives a power cut. A server ignores an argument with the prefix "loose" if its version lacks the
+// option.
 var (
 	sharedMySQLArgs = strings.Fields(`--no-defaults --datadir=./ --tmpdir=./ --socket= --pid-file=server.pid
 		--bind-address=0.0.0.0 --skip-name-resolve --character-set-server=utf8mb4 --performance-schema=OFF
@@ -198,7 +199,7 @@ func (mysqlEngine) SettingArgs(settings []string) (args []string, err error) {
 }
 
 func (mysqlEngine) Isolation(f *guest.Folder, settings []string) string {
-	persisted, _ := os.ReadFile(filepath.Join(f.Data(), "mysqld-auto.cnf")) // Most servers have none.
+	persisted, _ := os.ReadFile(filepath.Join(f.Data(), "mysqld-auto.cnf")) // Most servers have no such file.
 	if strings.Contains(string(persisted), "transaction_isolation") {
 		return ""
 	}

@@ -71,7 +71,7 @@ host all all all scram-sha-256
 host replication postgres all trust
 `
 
-// standbyLimits matches the settings that a standby must not have lower than the server that has last used its files.
+// standbyLimits matches the settings that must not be lower on a standby than on the server that last used its files.
 var standbyLimits = regexp.MustCompile(
 	`(?i)^max[-_](connections|worker[-_]processes|wal[-_]senders|locks[-_]per[-_]transaction)=`)
 
@@ -169,7 +169,7 @@ func (p postgresEngine) Initialized(
 
 var errInitdb = errors.New("initdb fails")
 
-// empty returns the files of a server with the usual databases and an empty one, app.
+// empty returns the files of a server with the usual databases and the empty database "app".
 func (p postgresEngine) empty(ctx context.Context, locale dockerapi.Locale) (*guest.Snapshot, error) {
 	conf, localeArgs := postgresConf, strings.Fields(locales[locale].args)
 	if p.isAtLeast("18") {
@@ -228,7 +228,8 @@ func (p postgresEngine) logIn(server *guest.Alone, database string) (*postgres.S
 	return session, nil
 }
 
-// WhileMigrating lets no commit wait for a standby, and keeps no WAL from before the last checkpoint.
+// WhileMigrating adds arguments so that no commit waits for a standby, and no WAL from before the last checkpoint is
+// kept.
 func (postgresEngine) WhileMigrating(args []string) []string {
 	return slices.Concat(args, []string{"-c", "synchronous_standby_names=", "-c", "wal_keep_size=0"})
 }

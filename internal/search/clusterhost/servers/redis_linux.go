@@ -26,7 +26,7 @@ var redisInstallation = installation{
 
 type redisEngine struct{ plain }
 
-// Configure writes the file of Redis or of Sentinel, which both rewrite it at a failover.
+// Configure writes the configuration file of Redis or of Sentinel. Both rewrite that file at a failover.
 func (p redisEngine) Configure(f *guest.Folder, _ string, r *control.Guest) (*guest.Program, error) {
 	const file = "redis.conf"
 	if r.Config == "" {

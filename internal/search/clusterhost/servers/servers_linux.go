@@ -29,17 +29,17 @@ type Engine interface {
 	Migrated(ctx context.Context, args []string, r migrate.Reader, sources []control.Migration) (*guest.Snapshot, error)
 	// WithLogins returns the files with more superusers and their databases. The names must need no escapes in quotes.
 	WithLogins(ctx context.Context, logins []dbwire.Login) (*guest.Snapshot, error)
-	// Initialized returns the files and the log that the entry point of an image leaves, and notifies of differences
-	// from the image. The error may be that of Initialize, or a guest.ErrNoStart.
+	// Initialized returns the files and the log that the entry point of an image leaves, and calls notify for each
+	// difference from the image. The error may come from s.Initialize, or be a guest.ErrNoStart.
 	Initialized(ctx context.Context, s dockerapi.Server, notify func(string)) (_ *guest.Folder, log string, _ error)
 	// Configure writes the files that give a node its role, and returns the program that reads them.
 	Configure(f *guest.Folder, node string, r *control.Guest) (*guest.Program, error)
-	// Isolation returns the default level of transactions, or nothing if a statement may have set another.
+	// Isolation returns the default isolation level of transactions, or "" if a statement may have changed it.
 	Isolation(f *guest.Folder, settings []string) string
 	HasExtension(name string) bool
 }
 
-// plain is the Engine of a program that needs no preparation. The others embed it.
+// plain is the Engine of a program that needs no preparation. The other engines embed it.
 type plain struct{ *guest.Program }
 
 func (plain) SettingArgs([]string) ([]string, error)                              { return nil, nil }

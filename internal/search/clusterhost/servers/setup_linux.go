@@ -34,8 +34,8 @@ type SetupServer struct {
 	machine *guest.Machine
 }
 
-// RunSetup runs a command against the servers, and replaces their snapshots by what it leaves. These last as long as
-// this process.
+// RunSetup runs a command against the servers, and replaces their snapshots by the files that it leaves. The new
+// snapshots last as long as this process.
 func RunSetup(ctx context.Context, setup Setup, servers []*SetupServer) (err error) {
 	b := &bridge{conns: map[uint64]*bridged{}, arrivals: make(chan arrival), done: make(chan struct{})}
 	defer b.close()

@@ -23,11 +23,12 @@ import (
 // That process hands the listeners to the host, runs the shell, and kills it if the host dies.
 const shellParent = "windtunnel-setup"
 
-// hostSocket is the descriptor over which the parent of the shell sends the listeners, or why it has none.
+// hostSocket is the descriptor over which the parent of the shell sends the listeners, or the reason why it could not
+// open them.
 const hostSocket = 3
 
-// RunSetupIfAsked does not return in the parent of a setup shell, or in the helper of package sandbox. A program that
-// uses RunSetup must call it first.
+// RunSetupIfAsked runs the parent of a setup shell, or the helper of package sandbox, if this process was started for
+// that, and then does not return. A program that uses RunSetup must call it first.
 func RunSetupIfAsked() {
 	sandbox.RunHelperIfAsked()
 	if len(os.Args) > 1 && os.Args[0] == shellParent {
@@ -58,7 +59,8 @@ func runShell(command string, ports []string) (code int) {
 	return sh.ProcessState.ExitCode()
 }
 
-// openPorts returns listeners on loopback: for each port one of IPv4 and, if the system has that, one of IPv6.
+// openPorts returns listeners on loopback: for each port an IPv4 listener and, if the system has IPv6, an IPv6
+// listener.
 func openPorts(ports []string) (listeners []int, err error) {
 	for _, text := range ports {
 		port, _ := strconv.Atoi(text) // The host passes only valid numbers.

@@ -101,7 +101,7 @@ func TestSetupEndsWithItsHost(t *testing.T) {
 	defer alive.Close()
 
 	s.stop()                   // it closes only descriptors, as the death of this process would
-	_, err = io.ReadAll(alive) // the end is that of the process in the background
+	_, err = io.ReadAll(alive) // EOF comes when the background process has ended
 	require.NoError(t, err)
 	require.Error(t, <-s.ended)
 }

@@ -1,4 +1,4 @@
-// Package sqlhook makes a Go service announce its statements of SQLite, as package sqlite describes.
+// Package sqlhook makes a Go service announce its SQLite statements, as package sqlite describes.
 //
 // It changes database/sql, which all usual drivers share. Some methods are renamed, and replacements in the folder _sql
 // wrap them. Only the service of windtunnel races is built this way. The hook does not see what a service does with the

@@ -1,5 +1,5 @@
 // A guest with this library announces the statements that it runs with a shared library of SQLite. Package sqlite
-// describes the messages. This is ordinary code of the guest: the other library catches its system calls.
+// describes the messages. This is ordinary code of the guest: the library in the folder trap catches its system calls.
 //
 // One task of a guest runs at a time, and nothing here changes shared state across a system call or a lock.
 #define _GNU_SOURCE
@@ -84,7 +84,8 @@ static void forget_parent(void) { pool = NULL, sessions = NULL, statements = NUL
 
 __attribute__((constructor)) static void begin(void) { pthread_atfork(NULL, NULL, forget_parent); }
 
-// library_of returns the SQLite that a caller would have got. An interpreter loads it for that module alone.
+// library_of returns the SQLite that the caller at an address would have called without this hook. An interpreter loads
+// that library for the caller's module alone.
 static const struct library *library_of(void *address) {
 	static THREAD_LOCAL struct library *latest;
 	static THREAD_LOCAL void *latest_address;
@@ -126,8 +127,8 @@ struct exchange {
 	size_t size;
 };
 
-// exchange leaves the reply in the first byte of the message. A fault may have cut the link, which must not concern
-// the service.
+// exchange leaves the reply in the first byte of the message. A fault may have cut the link, which must not affect the
+// service.
 static void *exchange(void *argument) {
 	struct exchange *x = argument;
 	struct link *l = x->link;
@@ -167,7 +168,7 @@ static char ask(struct link *l, const char *const fields[FIELDS]) {
 
 // ---- Statements
 
-// session_of returns NULL unless the connection has the file that is compared.
+// session_of returns NULL unless the connection is to the database file whose data the search compares.
 static struct session *session_of(const struct library *sqlite, sqlite3 *db) {
 	static char compared[4096]; // Many services open a connection for each request.
 	struct session *s = sessions;
@@ -280,7 +281,7 @@ static struct statement *announce_write(const struct library *sqlite, struct ses
 	return s;
 }
 
-// note_close follows a cursor that has ended after its result was reported.
+// note_close reports a cursor that has ended after its result was reported.
 static void note_close(const struct library *sqlite, sqlite3 *db) {
 	struct session *s = sessions;
 	while (s && s->db != db) s = s->next;
@@ -394,8 +395,8 @@ int sqlite3_prepare_v3(sqlite3 *db, const char *sql, int size, unsigned flags, s
 // ---- A copy of SQLite that is linked into the program
 //
 // Its statements cannot be seen, but its file locks can. Computing takes no virtual time, so two transactions of a
-// request would seldom have another request between them. A thread therefore pauses after each transaction, when it
-// has released both the lock of the file and SQLite's mutex around that.
+// request would seldom have another request between them. A thread therefore pauses after each transaction, when it has
+// released both the lock of the file and the mutex that SQLite holds around that lock.
 
 enum { PENDING_BYTE = 1 << 30, FIRST_READ_MARK = 123, LAST_READ_MARK = 127, PAUSE_NS = 2000000 };
 

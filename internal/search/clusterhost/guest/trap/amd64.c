@@ -1,4 +1,5 @@
-// All that is specific to amd64: the gate, registers, and the instructions that would reveal the real machine.
+// All that is specific to amd64: the gate (the only page whose system calls reach the kernel), registers, and the
+// instructions that would reveal the real machine.
 #ifdef __x86_64__
 #include "trap.h"
 
@@ -78,8 +79,8 @@ void set_stack(const struct call *c, long stack) { c->context->uc_mcontext.gregs
 
 // ---- Threads
 
-// A new thread finds this on its stack. The gate returns to thread_entry, which calls begin_thread and then returns
-// from a signal that it never had, to the instruction after the call of its parent.
+// A new thread finds this on its stack. The gate returns to thread_entry, which calls begin_thread. thread_entry then
+// returns from a faked signal frame, to the instruction after the parent's clone call.
 struct birth {
 	void *padding, *entry;
 	ucontext_t context;
@@ -107,7 +108,7 @@ long clone_thread(const struct call *c, long flags, struct thread_start start) {
 	return KERNEL(clone, flags, &b->entry, 0, 0, c->a[4]);
 }
 
-// end_turn_and_exit does not touch the stack after the turn: whoever joins the thread may free that.
+// end_turn_and_exit does not touch the stack after the turn, because the task that joins the thread may free the stack.
 void end_turn_and_exit(void) {
 	void *code = in_gate(gate_exit);
 	__asm__ volatile("jmp *%4" : : "a"(SYS_write), "D"(OWN(TURN_FD)), "S"(""), "d"(1), "r"(code) : "memory");
@@ -128,8 +129,8 @@ void prepare_first_thread(void) {
 	if (&__rseq_offset) KERNEL(rseq, thread + __rseq_offset, SIZE, UNREGISTER, SIGNATURE);
 }
 
-// redirect_function makes code jump to another function. It may have only five bytes, so the way leads through a room
-// that is close to it.
+// redirect_function makes code jump to another function. The code may be only five bytes long, so it jumps through a
+// trampoline in room, which is close to it.
 void redirect_function(uint8_t *code, uint8_t room[JUMP_SIZE], void *to) {
 	static const uint8_t load_rax[] = {0x48, 0xb8}, jump_to_rax[] = {0xff, 0xe0}, jump[] = {0xe9};
 	int32_t distance = room - (code + sizeof jump + sizeof distance);
@@ -139,7 +140,7 @@ void redirect_function(uint8_t *code, uint8_t room[JUMP_SIZE], void *to) {
 
 // ---- Spin loops
 
-// is_near_pause reports whether a thread is within a few instructions of the one that marks a spin loop.
+// is_near_pause reports whether a thread is within a few instructions of a pause instruction, which marks a spin loop.
 bool is_near_pause(const ucontext_t *context) {
 	enum { REACH = 24, PAGE_MASK = 4095 };
 	uintptr_t at = context->uc_mcontext.gregs[REG_RIP], first = at & ~(uintptr_t)PAGE_MASK, last = at | PAGE_MASK;
@@ -149,14 +150,14 @@ bool is_near_pause(const ucontext_t *context) {
 	return false;
 }
 
-// has_same_registers compares the general ones, which precede the instruction pointer.
+// has_same_registers compares the general-purpose registers, which precede the instruction pointer.
 bool has_same_registers(const mcontext_t *a, const mcontext_t *b) {
 	return !memcmp(a->gregs, b->gregs, REG_RIP * sizeof(greg_t));
 }
 
 // ---- rdtsc and cpuid
 
-// catch_instructions makes both fault. Not all processors can do that for cpuid.
+// catch_instructions makes rdtsc and cpuid fault. Not all processors can do that for cpuid.
 void catch_instructions(bool on) {
 	if (!world->catches_instructions) return;
 	KERNEL(prctl, PR_SET_TSC, on ? PR_TSC_SIGSEGV : PR_TSC_ENABLE);

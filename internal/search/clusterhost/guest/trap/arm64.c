@@ -1,8 +1,8 @@
 // All that is specific to arm64. amd64.c has the same parts, and explains what they have in common.
 //
-// These kernels have no syscall user dispatch, so the seccomp filter traps calls. It outlives execve, and must let
-// through what the dynamic loader and libc call before the library starts. To catch such calls afterwards, each svc in
-// these two is marked: it is replaced by an undefined instruction.
+// Kernels for arm64 have no syscall user dispatch, so the seccomp filter traps calls. The filter outlives execve, and
+// must let through what the dynamic loader and libc call before the library starts. To catch such calls afterwards,
+// each svc instruction in the loader and libc is marked: it is replaced by an undefined instruction.
 #ifdef __aarch64__
 #include "trap.h"
 
@@ -18,7 +18,8 @@ const uint32_t audit_architecture = AUDIT_ARCH_AARCH64;
 enum { INSTRUCTION = 4 };
 static const uint32_t SVC = 0xd4000001, MARKED_CALL = 0x00005754; // udf #0x5754
 
-// The code of the gate. Unwinders recognize the return from a signal by exactly these instructions.
+// The code of the gate, the only page whose system calls reach the kernel. Unwinders recognize the return from a signal
+// by exactly these instructions.
 __asm__(".pushsection .rodata\n.balign 4\n"
         "gate_code: svc #0; ret\n"
         "gate_restorer: mov x8, #139; svc #0\n"
@@ -89,7 +90,8 @@ static void on_trapped_call(int signal, siginfo_t *info, void *context) {
 	if (signal == SIGSYS && info->si_code == FROM_SECCOMP) serve(context);
 }
 
-// on_illegal gives the program each SIGILL that is no marked call. OpenSSL probes the processor in this way.
+// on_illegal passes to the program each SIGILL that does not come from a marked call. OpenSSL probes the processor with
+// illegal instructions.
 static void on_illegal(int signal, siginfo_t *info, void *saved) {
 	ucontext_t *context = saved;
 	if (info->si_code > 0 && *(uint32_t *)context->uc_mcontext.pc == MARKED_CALL) {
@@ -114,7 +116,7 @@ void set_stack(const struct call *c, long stack) { c->context->uc_mcontext.sp = 
 
 // ---- Threads
 
-// A new thread finds this on its stack, and returns from a signal that it never had.
+// A new thread finds this on its stack, and returns from it as from a signal frame.
 struct birth {
 	siginfo_t info;
 	ucontext_t context;
@@ -136,7 +138,7 @@ long clone_thread(const struct call *c, long flags, struct thread_start start) {
 	b->context = *c->context;
 	b->context.uc_mcontext.regs[0] = 0;
 	b->context.uc_mcontext.sp = c->a[1];
-	// Only the first record is needed. Later ones may point to the stack of the parent.
+	// Only the first record is needed. Later records may point to the stack of the parent.
 	memset(b->context.uc_mcontext.__reserved + sizeof(struct fpsimd_context), 0, 16);
 	b->context.uc_stack = (stack_t){.ss_flags = SS_DISABLE};
 	b->start = start;

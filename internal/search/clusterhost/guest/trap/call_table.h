@@ -1,8 +1,9 @@
 // The table of system calls. calls.c expands it, and calls.h declares what it uses.
 //
-// CALL(name, result) gives the result of a call as an expression, with an error as a negative number. In that, c is
-// the call, A(n) an argument as a number, and P(n) one as a pointer. DELAYED(name, class, result) is a call before
-// which the search may delay a task. A call without a row fails with ENOSYS, and the search prints its name.
+// CALL(name, result) gives the result of a call as an expression, with an error as a negative number. In the
+// expression, c is the call, A(n) is argument n as a number, and P(n) is argument n as a pointer. DELAYED(name, class,
+// result) is a call before which the search may delay a task. A call without a row fails with ENOSYS, and the search
+// prints its name.
 
 // ---- Reading and writing. A descriptor that may block is a pipe or a socket.
 DELAYED(read, READS, read_parts(c, ONE_PART, 1))
@@ -143,13 +144,13 @@ CALL(capget, get_capabilities(c))
 
 // ---- Threads and processes
 DELAYED(futex, LOCKS, control_futex(c))
-DELAYED(lock_mutex, LOCKS, 0) // not of Linux; see delays.c
+DELAYED(lock_mutex, LOCKS, 0) // not a Linux call; see delays.c
 CALL(clone, start_task(c))
 CALL(execve, execute(c))
 CALL(exit, (end_thread(A(0)), 0))
 CALL(exit_group, pass(c))
 CALL(set_tid_address, (cleared_at_exit = P(0), self->id))
-CALL(set_robust_list, 0) // The kernel would compare the real ID with those in mutexes.
+CALL(set_robust_list, 0) // The kernel would compare the real ID with the simulated IDs in mutexes.
 CALL(sched_yield, (yield(), 0))
 CALL(wait4, wait_for_status(c))
 CALL(waitid, wait_for_info(c))
@@ -234,7 +235,7 @@ CALL(ioprio_set, 0)
 CALL(ioprio_get, 0)
 CALL(membarrier, 0)
 
-// ---- Many kernels and containers lack these, so programs have other ways. The search does not print them.
+// ---- Many kernels and containers lack these, so programs have fallbacks. The search does not print them.
 CALL(clone3, -ENOSYS)
 CALL(openat2, -ENOSYS)
 CALL(rseq, -ENOSYS)
@@ -247,7 +248,7 @@ CALL(set_mempolicy, -ENOSYS)
 CALL(mbind, -ENOSYS)
 CALL(perf_event_open, -ENOSYS)
 
-// ---- Older calls, which arm64 lacks
+// ---- Legacy calls, which arm64 lacks
 #ifdef __x86_64__
 DELAYED(open, FILE_OPERATIONS, open_path(c, AT_FDCWD, P(0), A(1), A(2)))
 CALL(creat, open_path(c, AT_FDCWD, P(0), O_CREAT | O_WRONLY | O_TRUNC, A(1)))

@@ -1,4 +1,4 @@
-// The way of a system call to its row of call_table.h.
+// The dispatch of a system call to its row of call_table.h.
 #include "calls.h"
 
 #include <sched.h>
@@ -8,14 +8,15 @@
 #define SYS_fchmodat2 452 // on all architectures
 #endif
 
-// ---- What the rows are written with
+// ---- Macros for the rows of the table
 
 #define A(n) c->a[n]
 #define P(n) ((void *)A(n))
 #define FD(n) ((int)A(n) < 0 ? -1 : A(n)) // for calls that do not know AT_FDCWD
 #define ONE_PART (&(struct iovec){P(1), A(2)})
 
-// ON_SOCKET has one result for a simulated socket, which is called s there, and one for a unix socket.
+// ON_SOCKET selects the first result for a simulated socket, which that expression calls s, and the second result for a
+// unix socket.
 #define ON_SOCKET(simulated, of_kernel) \
 	({ \
 		struct socket *s = socket_of(A(0)); \

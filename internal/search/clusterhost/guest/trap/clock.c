@@ -13,14 +13,14 @@ static int64_t skew_of(int clock) {
 	return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI ? world->skew : 0;
 }
 
-// moment_of returns when a clock shows a time.
+// moment_of returns the virtual time at which a clock shows the time t.
 int64_t moment_of(int clock, const struct timespec *t) {
 	int64_t moment = nanoseconds(t);
 	return moment == NEVER || __builtin_sub_overflow(moment, skew_of(clock), &moment) ? NEVER : moment;
 }
 
-// A reading takes 100 ns, so that a loop ends that waits for the clock. In a loop that does nothing else it takes up to
-// 0.1 ms. These ticks are all the CPU time that a process seems to use.
+// Reading a clock takes 100 ns, so that a loop that waits for the clock ends. In a loop that does nothing else, a
+// reading takes up to 0.1 ms. These ticks are all the CPU time that a process seems to use.
 int64_t read_clock(int clock) {
 	static int64_t cpu_time;
 	unsigned doublings = clock_reads++ / 1000;
@@ -61,7 +61,7 @@ long get_cpu(unsigned *cpu, unsigned *node) {
 	return 0;
 }
 
-// get_nothing makes glibc use the system call instead.
+// get_nothing makes glibc use the system call instead of the vDSO.
 static long get_nothing(void) { return -ENOSYS; }
 
 // patch_vdso makes the functions of the kernel that need no system call jump to ours; see vdso(7).

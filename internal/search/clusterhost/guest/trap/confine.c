@@ -1,7 +1,7 @@
 // What the kernel enforces behind the library, for all processes of a guest and whatever they execute.
 //
-// A seccomp filter allows only unix sockets, and outside of the gate only what the dynamic loader needs. Landlock
-// allows changes only within the folders of the node.
+// A seccomp filter allows only unix sockets. Outside of the gate, the page from which the library makes its system
+// calls, it allows only what the dynamic loader needs. Landlock allows changes only within the folders of the node.
 #include "trap.h"
 
 #include <linux/filter.h>
@@ -49,7 +49,7 @@ static void only_if(struct filter *f, unsigned test, unsigned value, int instruc
 	f->code[f->length++] = (struct sock_filter)BPF_JUMP(BPF_JMP | test | BPF_K, value, 0, instructions);
 }
 
-// decide_by_argument gives a call one verdict if an argument passes a test, and the opposite one otherwise.
+// decide_by_argument gives a call one verdict if an argument passes a test, and the opposite verdict otherwise.
 static void decide_by_argument(struct filter *f, int number, int argument, unsigned test, unsigned value, bool allows) {
 	only_if(f, BPF_JEQ, number, 4);
 	load(f, FIELD(args) + argument * sizeof(uint64_t));
@@ -58,7 +58,7 @@ static void decide_by_argument(struct filter *f, int number, int argument, unsig
 	decide(f, allows ? f->refusal : ALLOW);
 }
 
-// Up to this limit of its stack, the mappings of each program begin at the same address, unless that is random.
+// Up to this stack limit, the mappings of each program begin at the same address, unless addresses are randomized.
 enum { MAX_STACK = 100 << 20 };
 
 // fixed_loader returns the address at which each program of the guest has the dynamic loader, or 0 if that varies.
@@ -128,7 +128,7 @@ static void install_filter(void) {
 	if (KERNEL(seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program)) give_up(NO_SECCOMP);
 }
 
-// The interface of Landlock; see landlock(7). The headers of a machine may be older than its kernel.
+// The interface of Landlock; see landlock(7). The headers of a machine may lag behind its kernel.
 enum { CREATE_RULESET = 444, ADD_RULE = 445, RESTRICT_SELF = 446, ASK_VERSION = 1, PATH_BENEATH = 1 };
 enum {
 	WRITE_FILE = 1 << 1,

@@ -13,7 +13,8 @@ static struct datagram_head *next_datagram(const struct socket *s) {
 
 size_t next_datagram_size(const struct socket *s) { return next_datagram(s) ? next_datagram(s)->size : 0; }
 
-// add_control appends a control message to those that take the first bytes of the buffer, and returns their new size.
+// add_control appends a control message after the first used bytes of the buffer, and returns the new number of used
+// bytes.
 static size_t add_control(struct msghdr *message, size_t used, int level, int type, const void *value, size_t size) {
 	if (!message->msg_control || used + CMSG_SPACE(size) > message->msg_controllen) {
 		message->msg_flags |= MSG_CTRUNC;

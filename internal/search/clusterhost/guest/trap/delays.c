@@ -1,5 +1,5 @@
-// Computing takes no virtual time, so nothing would happen between two calls of a task. The search may delay it there.
-// The task asks the host, which responds by the deadline of the task.
+// Computing takes no virtual time, so nothing would happen between two calls of a task. Therefore the search may delay
+// a task before a call. The task asks the host, which responds by setting the task's deadline.
 #include "trap.h"
 
 #include <dlfcn.h>
@@ -34,8 +34,8 @@ void await_delay(enum call_class class) {
 	ask_host();
 }
 
-// A mutex that is free needs no system call, but a delay before it shows what happens between two critical sections.
-// A thread that locks and locks without any call may be polling for the work of another one, as InnoDB does.
+// A mutex that is free needs no system call, but a delay before it shows what happens between two critical sections. A
+// thread that locks repeatedly without any system call may be polling for the work of another thread, as InnoDB does.
 EXPORTED int pthread_mutex_lock(pthread_mutex_t *mutex) {
 	enum { MAX_LOCKS_IN_A_ROW = 50000 };
 	static int (*lock)(pthread_mutex_t *);

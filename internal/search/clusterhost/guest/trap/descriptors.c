@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 static struct descriptor descriptors[MAX_FDS];
-static int used_descriptors; // no entry from this one on is known
+static int used_descriptors; // all entries from this index on are unknown
 
 static void identify_socket(int fd, uint64_t inode) {
 	set_kind(fd, UNIX);
@@ -50,7 +50,7 @@ long set_kind(long fd, enum fd_kind kind) {
 	return fd;
 }
 
-// set_kinds is set_kind for a call that opens two descriptors.
+// set_kinds is like set_kind, for a call that opens two descriptors.
 long set_kinds(long result, const int ends[2], enum fd_kind kind) {
 	if (result < 0) return result;
 	if (ends[0] >= MAX_FDS || ends[1] >= MAX_FDS) {
@@ -108,7 +108,7 @@ long close_descriptor(int fd) {
 	return result;
 }
 
-// close_descriptors is close_range, which spares the descriptors of the library.
+// close_descriptors implements close_range, but spares the descriptors of the library.
 long close_descriptors(unsigned first, unsigned last, int flags) {
 	const unsigned below = OWN_FDS - 1, above = OWN_FDS + OWN_COUNT;
 	if (first > last || flags & ~(CLOSE_RANGE_CLOEXEC | CLOSE_RANGE_UNSHARE)) return -EINVAL;
@@ -147,7 +147,7 @@ long replace_descriptor(struct call *c) {
 	return result;
 }
 
-// descriptor_bound lowers a number of descriptors to that which the process may have in use.
+// descriptor_bound limits a count of descriptors to the number that the process may have in use.
 int descriptor_bound(int count) {
 	int bound = used_descriptors > FD_SETSIZE ? used_descriptors : FD_SETSIZE;
 	return count < bound ? count : bound;

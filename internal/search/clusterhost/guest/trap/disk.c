@@ -1,4 +1,5 @@
-// The memory of the disk: the records for the host, and the faults that it has set.
+// The memory that the disk shares with the host: the records of the guest's changes, and the faults that the host has
+// set.
 #include "disk.h"
 
 #include <poll.h>
@@ -13,7 +14,7 @@ void start_disk(void) {
 	if (mapped < 0) KERNEL(exit_group, 125);
 	disk = (struct disk *)mapped;
 	guest_disk = (struct guest_disk *)(disk + 1);
-	if (!guest_disk->started) KERNEL(umask, 022); // in place of that of the user
+	if (!guest_disk->started) KERNEL(umask, 022); // independent of the user's umask
 	guest_disk->started = true;
 }
 
@@ -33,7 +34,8 @@ void await_host(void) {
 	while (KERNEL(read, answer.fd, &signal, 1) == -EAGAIN) KERNEL(ppoll, &answer, 1, NULL, NULL);
 }
 
-// record adds a record of the current operation, unless it has a number. r.data is the size of the data.
+// record adds a record for the host. It gets the number of the current operation, unless r already has a number. r.data
+// is the size of the data.
 void record(struct record r, const char *name, const char *second, const void *data) {
 	note_file_event();
 	if (guest_disk->unrecorded) return;
@@ -50,7 +52,8 @@ void record(struct record r, const char *name, const char *second, const void *d
 	disk->used += r.size;
 }
 
-// record_from_file has the host read a part of a file that may have changed. fd has it open, unless it is 0.
+// record_from_file has the host read a part of a file that may have changed. fd is an open descriptor of the file, or
+// 0.
 void record_from_file(const struct shown_file *file, int fd, uint64_t offset, uint64_t length) {
 	struct record r = {.kind = CHANGED, .file = file->inode, .offset = offset, .length = length, .open = fd};
 	record(r, "", "", NULL);
@@ -67,14 +70,14 @@ static void describe_operation(const char *what, int fd) {
 	enum layer layer;
 	const char *name = fd == FIRST_PATH ? name_of(&first_path) : "";
 	if (fd >= 0 && !real_path_of(fd, second_path.lower)) name = guest_name(second_path.lower, &layer);
-	if (strstr(name, " (deleted)")) name = "a file without a name"; // the kernel shows its real number
+	if (strstr(name, " (deleted)")) name = "a file without a name"; // the kernel shows its real inode
 	char *end = stpcpy(guest_disk->operation, what);
 	size_t room = guest_disk->operation + sizeof guest_disk->operation - 1 - end;
 	*(char *)mempcpy(end, name, strnlen(name, room)) = 0;
 }
 
-// begin_operation counts a moment at which the power may fail, and returns its number. In a report, the name of the
-// file follows what, such as "a write to ".
+// begin_operation counts a moment at which the power may fail, and returns its number. A report describes the operation
+// as what, such as "a write to ", followed by the name of the file.
 uint64_t begin_operation(const char *what, int fd) {
 	if (++disk->operations != disk->cut_at) return disk->operations;
 	describe_operation(what, fd);

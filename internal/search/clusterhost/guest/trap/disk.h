@@ -1,10 +1,10 @@
-// What the parts that handle files share.
+// Declarations that the file-handling parts of the library share.
 //
-// Files are real. Those of the disk are below a folder that the guest takes for its root. Each change is recorded, as
-// the runtime of a Go node does it, and package nodedisk works out from the records what a power cut takes. Nothing is
-// ever synced. What the disk lacks is read from the layers below it: the folder of the test, and the machine.
+// Files are real. The files of the disk are below a folder that the guest sees as its root. Each change is recorded, as
+// in the runtime of a Go node, and package nodedisk works out from the records what a power cut loses. Nothing is ever
+// really synced. Files that the disk lacks are read from the layers below it: the folder of the test, and the machine.
 //
-// Only one task runs at a time, so large buffers are static. None is valid after a task has parked.
+// Only one task runs at a time, so large buffers are static. Their content is invalid after a task has parked.
 #ifndef WINDTUNNEL_DISK_H
 #define WINDTUNNEL_DISK_H
 
@@ -23,7 +23,8 @@ static inline int64_t wall_time(void) { return world->now + world->skew; }
 void record(struct record r, const char *name, const char *second, const void *data);
 void record_from_file(const struct shown_file *file, int fd, uint64_t offset, uint64_t length);
 void await_host(void);
-enum { FIRST_PATH = -1, NO_FILE = -2 }; // in place of a descriptor; the first is also the fd of a path that names none
+// Special descriptors. FIRST_PATH is also the fd of a path that names no descriptor.
+enum { FIRST_PATH = -1, NO_FILE = -2 };
 uint64_t begin_operation(const char *what, int fd);
 void check_power(uint64_t operation);
 long end_change(long result);
@@ -38,7 +39,7 @@ enum layer {
 	IN_TEST,
 	IN_MACHINE,
 	IN_LIBRARY,    // a virtual file
-	IN_DESCRIPTOR, // what is open and not on the disk: the output, a pipe, a file in memory
+	IN_DESCRIPTOR, // open, but not on the disk: the output, a pipe, a file in memory
 };
 
 // What a call does if the last name of a path is a symbolic link.
@@ -46,7 +47,7 @@ enum last_link {
 	FOLLOW,
 	FOLLOW_IF_SLASH,     // as lstat does
 	FOLLOW_UNLESS_SLASH, // as open does if it may create the file
-	KEEP_LINK,           // it creates, renames or removes the link itself
+	KEEP_LINK,           // the call creates, renames or removes the link itself
 };
 
 // How a path ends. Calls that change names treat these differently.
@@ -56,12 +57,12 @@ enum ending { ENDS_IN_NAME, ENDS_IN_SLASH, ENDS_IN_DOT, ENDS_IN_DOTS, ENDS_IN_RO
 struct path {
 	enum layer layer;
 	enum ending ending;
-	bool has_folder;    // the folder that has its last name is on the disk
+	bool has_folder;    // the folder that contains its last component is on the disk
 	int fd;             // the descriptor that it names, or -1
 	struct stat status; // valid unless the file is missing
 	size_t length;      // of text
 	char text[PATH_MAX];  // the root of the disk, and then names without links, "." and ".."
-	char lower[PATH_MAX]; // the path on the machine, if text is not
+	char lower[PATH_MAX]; // the path on the real machine, for a file in a lower layer
 };
 
 #define OWN_DESCRIPTORS "/proc/self/fd" // The kernel's name for this folder has the real ID of the process.
@@ -138,7 +139,7 @@ void set_emulated(int fd, int flags);
 long lock_file(struct call *c);
 
 // user.c
-long open_accounts(const char *name, int flags); // NOT_MINE for other files than /etc/passwd and /etc/group
+long open_accounts(const char *name, int flags); // NOT_MINE unless name is /etc/passwd or /etc/group
 
 #pragma GCC visibility pop
 #endif

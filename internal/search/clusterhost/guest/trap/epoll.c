@@ -1,5 +1,5 @@
-// epoll. An instance is the kernel's, and watches the descriptors of the kernel. What it watches of simulated sockets
-// is in the world, where all processes that have inherited it find that.
+// epoll. An instance is a real instance of the kernel, and watches the kernel's descriptors. Its interests in simulated
+// sockets are kept in the shared memory (world), where all processes that have inherited the instance find them.
 #include "trap.h"
 
 #include <sys/epoll.h>
@@ -7,7 +7,7 @@
 #define INTERESTS (world->network.interests)
 #define EACH_INTEREST(i) for (struct interest *i = INTERESTS; i < INTERESTS + world->network.used_interests; i++)
 
-enum { ALWAYS_WATCHED = EPOLLERR | EPOLLHUP }; // an interest lacks them only after its one shot
+enum { ALWAYS_WATCHED = EPOLLERR | EPOLLHUP }; // only cleared after EPOLLONESHOT has fired
 
 long create_epoll(int flags) {
 	long fd = set_kind(KERNEL(epoll_create1, flags), EPOLL);
@@ -100,7 +100,7 @@ static void wake_epoll(uint32_t epoll) {
 	}
 }
 
-// check_instance returns the error for a descriptor that is no instance of which the library knows.
+// check_instance returns the error for a descriptor that is not an epoll instance known to the library.
 static long check_instance(int fd) {
 	enum fd_kind kind = descriptor(fd)->kind;
 	if (kind == EPOLL) return 0;
@@ -148,8 +148,8 @@ static long report_interest(struct interest *i, uint32_t epoll, struct epoll_eve
 	return 1;
 }
 
-// report_events goes round the interests and the kernel, which has the place after them. If there is no room for all
-// events, the next call continues where this one has stopped, so that none starves.
+// report_events visits the interests round-robin, with the kernel's own events as the last entry. If there is no room
+// for all events, the next call continues where this call has stopped, so that no socket starves.
 static long report_events(int fd, struct descriptor *epoll, struct epoll_event *events, int room) {
 	uint32_t places = world->network.used_interests + 1, first = epoll->cursor;
 	long count = 0;
@@ -171,7 +171,7 @@ long await_epoll(struct call *c, int64_t deadline, const uint64_t *mask) {
 	if (!events) return -EFAULT;
 	if (world->now >= deadline) yield_if_spinning();
 	for (;;) {
-		if (world->network.has_closed && epoll_has_events(descriptor(fd))) flush_closes(); // no events of closed ones
+		if (world->network.has_closed && epoll_has_events(descriptor(fd))) flush_closes(); // skip closed sockets
 		long result = check_instance(fd);
 		if (!result) result = report_events(fd, descriptor(fd), events, room);
 		if (result || world->now >= deadline) return result;

@@ -7,13 +7,13 @@
 // Linux has the same limits for the first line of a script, and for scripts that are interpreters.
 enum { MAX_LINE = 256, MAX_SCRIPTS = 4 };
 
-// What an execution needs. It is too large for the stack of a thread.
+// The buffers that an execve needs. They are too large for the stack of a thread.
 struct execution {
 	size_t size;
 	char path[PATH_MAX]; // on the real machine
 	char lines[MAX_SCRIPTS + 1][MAX_LINE];
 	char **arguments, **variables;
-	char *room[]; // for both lists
+	char *room[]; // for the arguments and the environment
 };
 
 static size_t length_of(char *const *list) {
@@ -55,8 +55,8 @@ static const char *insert_interpreter(struct execution *e, const char *script, c
 	return interpreter;
 }
 
-// loads_library reports whether a program has the dynamic loader of glibc, and is not written in Go, whose small stacks
-// have no room for a signal.
+// loads_library reports whether a program uses the dynamic loader of glibc, and is not written in Go. Go's small stacks
+// have no room for a signal handler.
 static bool loads_library(int fd, const Elf64_Ehdr *head) {
 	bool has_loader = false;
 	for (int i = 0; head->e_ident[EI_CLASS] == ELFCLASS64 && i < head->e_phnum; i++) {
@@ -78,7 +78,7 @@ static long refuse_program(const char *path) {
 	return refuse_call(EACCES, text, -1, -1);
 }
 
-// resolve finds the program that runs for a path, after all scripts.
+// resolve finds the program that runs for a path, following the interpreters of scripts.
 static long resolve(struct execution *e, const char *path) {
 	for (int scripts = 0; path; scripts++) {
 		char *line = e->lines[scripts];
@@ -102,10 +102,10 @@ static long resolve(struct execution *e, const char *path) {
 
 static long replace_program(struct call *c, const struct execution *e) {
 	uint64_t all;
-	wake_descriptors(true); // execve closes some.
+	wake_descriptors(true); // execve closes some descriptors.
 	keep_only_alarm(true);
 	keep_loader_in_place();
-	catch_instructions(false); // The dynamic loader uses them.
+	catch_instructions(false); // The dynamic loader uses these instructions.
 	KERNEL(rt_sigprocmask, SIG_SETMASK, &MASK_OF(c), &all, sizeof all);
 	long error = KERNEL(execve, e->path, e->arguments, e->variables);
 	KERNEL(rt_sigprocmask, SIG_SETMASK, &all, NULL, sizeof all);

@@ -6,10 +6,11 @@
 
 static long find(struct target t) { return find_target(&first_path, t.base, t.text, t.flags); }
 
-// is_kept reports whether a change of the file has an effect. One of a pipe or of the output has none.
+// is_kept reports whether a change of the file's attributes has an effect. It has no effect on a pipe or on the output.
 static bool is_kept(const struct path *p) { return p->layer != IN_DESCRIPTOR && !S_ISCHR(p->status.st_mode); }
 
-// The path of a descriptor is a link that has to be followed. Any other has no link, or is about the link itself.
+// The path of a descriptor is a link that has to be followed. Any other resolved path has no link, or means the link
+// itself.
 static bool follows(const struct path *p) { return p->fd >= 0; }
 
 static void record_mode_and_time(struct path *p) {
@@ -42,7 +43,7 @@ static bool is_valid(struct timespec t) {
 	return t.tv_nsec == UTIME_NOW || t.tv_nsec == UTIME_OMIT || (t.tv_nsec >= 0 && t.tv_nsec < SECOND);
 }
 
-// change_time sets the time of modification, which is also shown as that of the latest access.
+// change_time sets the modification time, which is also shown as the access time.
 long change_time(struct target t, const struct timespec given[2]) {
 	struct path *p = &first_path;
 	long error = find(t);
@@ -76,7 +77,7 @@ long change_time_in_seconds(struct target t, const struct utimbuf *given) {
 	return change_time(t, given ? (struct timespec[2]){{given->actime, 0}, {given->modtime, 0}} : NULL);
 }
 
-// change_extended is setxattr, or removexattr. a has the arguments of the call.
+// change_extended implements setxattr and removexattr. a has the arguments of the call.
 long change_extended(struct target t, const long *a, bool sets) {
 	struct path *p = &first_path;
 	long error = find(t) ?: is_kept(p) ? copy_to_disk(p) : -EOPNOTSUPP;
@@ -91,7 +92,7 @@ long change_extended(struct target t, const long *a, bool sets) {
 	return end_change(error);
 }
 
-// read_extended is getxattr, or listxattr. Only files on the disk have attributes.
+// read_extended implements getxattr and listxattr. Only files on the disk have attributes.
 long read_extended(struct target t, const long *a, bool lists) {
 	struct path *p = &first_path;
 	long error = find(t);

@@ -1,12 +1,12 @@
-// The flags of an open file, and locks. The kernel keeps the locks, and is never asked to wait for one.
+// The flags of an open file, and locks. The kernel keeps the locks, but is never asked to wait for a lock.
 #include "disk.h"
 
 #include <sys/file.h>
 
 enum { FIRST_RETRY = SECOND / 10000, LONGEST_RETRY = SECOND / 10 };
 
-// set_emulated keeps the flags that the kernel was not given. They are stored as the signal of the open file, which has
-// no use for one, so that they follow it through dup, fork and execve.
+// set_emulated stores the open flags that were not passed to the kernel. They are kept in the otherwise unused signal
+// number of the open file (F_SETSIG), so that they follow the file through dup, fork and execve.
 void set_emulated(int fd, int flags) {
 	int emulated = flags & O_DIRECT ? EMULATES_DIRECT : 0;
 	if (flags & O_DSYNC) emulated |= EMULATES_DSYNC;
@@ -32,9 +32,10 @@ static long set_flags(int fd, int flags) {
 	return 0;
 }
 
-// Other nodes and runs share the folder of the test, so a flock there must not reach the kernel. Its holder takes a
-// read lock on bytes far beyond the end of the file, which only this disk uses: one byte if the flock is shared, two if
-// it is exclusive. Such a marker belongs to the open file, and so has the lifetime of a flock.
+// Other nodes and runs share the folder of the test, so a flock there must not reach the kernel. Instead, the holder
+// takes a marker: a read lock on bytes far beyond the end of the file, which only this disk uses. It covers one byte if
+// the flock is shared, and two if it is exclusive. A marker belongs to the open file, and so has the lifetime of a
+// flock.
 static struct flock marker(short type, off_t offset, off_t length) {
 	struct stat root = {0};
 	KERNEL(newfstatat, AT_FDCWD, disk->root, &root, 0);
@@ -55,7 +56,8 @@ static bool is_copy(int fd) {
 	return !KERNEL(fstat, fd, &s) && (S_ISDIR(s.st_mode) || make_entry(s.st_dev, s.st_ino, s.st_nlink > 0)->is_copy);
 }
 
-// check_twin returns -EAGAIN if a flock conflicts with one on the copy of a file of the test, or on its original.
+// check_twin returns -EAGAIN if a flock conflicts with a flock on the file's twin: the disk's copy of a file of the
+// test, or the original of such a copy.
 static long check_twin(int fd, int kind) {
 	char *real = first_path.lower, *path = second_path.lower;
 	enum layer layer;
@@ -86,8 +88,8 @@ static long try_flock(int fd, int kind) {
 	return check_markers(fd, kind) ?: check_twin(fd, kind) ?: KERNEL(fcntl, fd, F_OFD_SETLK, &held);
 }
 
-// take_lock makes a call that does not wait. If the guest wants to wait, it is repeated in virtual time: a lock is also
-// released by a close or an exit.
+// take_lock makes a locking call that does not block. If the guest wants to wait, the call is retried as virtual time
+// passes, because a lock can also be released by a close or an exit.
 static long take_lock(struct call *c, long command, bool waits) {
 	for (int64_t pause = FIRST_RETRY;; pause = pause < LONGEST_RETRY / 2 ? 2 * pause : LONGEST_RETRY) {
 		long error = c->number == SYS_flock ? try_flock(c->a[0], command) : KERNEL(fcntl, c->a[0], command, c->a[2]);
@@ -97,11 +99,11 @@ static long take_lock(struct call *c, long command, bool waits) {
 	}
 }
 
-// Real processes and other runs may lock a file that is not on the disk. So the guest gets each such lock, untaken,
-// except for a flock in the folder of the test. Such a file is open only for reading.
+// Real processes and other runs may lock a file that is not on the disk. So a lock on such a file succeeds without
+// really being taken, except for a flock in the folder of the test. Such a file is open only for reading.
 static bool is_shared_with_machine(int fd) { return file_of(fd)->layer == IN_TEST || file_of(fd)->layer == IN_MACHINE; }
 
-// lock_file is flock.
+// lock_file implements flock.
 long lock_file(struct call *c) {
 	if (file_of(c->a[0])->layer == IN_MACHINE) return 0;
 	return take_lock(c, c->a[1] & ~LOCK_NB, !(c->a[1] & LOCK_NB));

@@ -88,7 +88,7 @@ static void record_data(uint64_t inode, off_t offset, const struct iovec *part, 
 	}
 }
 
-// print is a write to something that is not on the disk. The power may fail there, too.
+// print handles a write to something that is not on the disk. The power may fail at such a write, too.
 static long print(struct call *c) {
 	uint64_t operation = begin_operation("it prints", NO_FILE);
 	long result = pass(c);
@@ -118,7 +118,7 @@ long write_with_flags(struct call *c) {
 	return write_file(&unsynced, (struct iovec *)c->a[1], c->a[2], c->a[3], c->a[5]);
 }
 
-// copy_data is a call by which the kernel copies from one file to another. The host reads the result.
+// copy_data handles a call by which the kernel copies from one file to another. The host reads the result.
 long copy_data(struct call *c, int from, int to, const off_t *offset, size_t size) {
 	struct write w = {.fd = to, .offset = offset ? *offset : AT_POSITION, .size = size};
 	if (!is_file(from) || !is_file(to)) return -EINVAL; // programs then read and write
@@ -133,7 +133,7 @@ long copy_data(struct call *c, int from, int to, const off_t *offset, size_t siz
 	return end_change(copied);
 }
 
-// copy_range does not depend on which layers the machine has on one file system.
+// copy_range implements copy_file_range. Its result does not depend on which layers share a file system on the machine.
 long copy_range(struct call *c) {
 	int from = c->a[0], to = c->a[2];
 	bool has_both = file_of(from)->layer == IN_DISK && file_of(to)->layer == IN_DISK;
@@ -168,7 +168,7 @@ long resize_path(const char *text, off_t size) {
 	return end_change(error);
 }
 
-// allocate is fallocate, with the modes that do not move data.
+// allocate implements fallocate, for the modes that do not move data.
 long allocate(struct call *c) {
 	enum { ZEROES = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE };
 	int fd = c->a[0], mode = c->a[1];
@@ -183,7 +183,7 @@ long allocate(struct call *c) {
 	return end_change(error);
 }
 
-// seek shows no holes, since each file system has others.
+// seek implements lseek. It shows no holes, since they differ between file systems.
 long seek(struct call *c) {
 	int fd = c->a[0], whence = c->a[2];
 	if ((whence != SEEK_DATA && whence != SEEK_HOLE) || !file_of(fd)->is_regular) return pass(c);

@@ -1,12 +1,13 @@
-// The list of a folder. It has the names of all layers, in the order of their hashes, as on ext4 with a fixed seed. The
-// position of the descriptor is the hash of the latest name, so it stays valid while names are added and removed.
+// Listing a folder. The list has the names of all layers (see layers.c), in the order of their hashes, as on ext4 with
+// a fixed seed. The position of the descriptor is the hash of the latest name, so it stays valid while names are added
+// and removed.
 #include "disk.h"
 
 #include <dirent.h>
 
 enum { MAX_LIST_BYTES = 8 << 20, MAX_NAMES = 1 << 18, END_OF_LIST = INT32_MAX };
 
-// The entries as the kernel has written them, but for d_off, which has the device.
+// The entries as the kernel has written them, except that d_off holds the device.
 static _Alignas(struct dirent64) char entries[MAX_LIST_BYTES];
 static size_t used_bytes, count;
 static struct key {
@@ -45,7 +46,7 @@ static long add_entries(int fd, enum layer layer, const char *folder, uint32_t p
 	return size;
 }
 
-// add_layer adds the names after a position from the folder that a layer has for a name, if it has one.
+// add_layer adds the entries after a position from one layer's version of a folder, if the layer has that folder.
 static long add_layer(enum layer layer, const char *root, const char *name, uint32_t position) {
 	char *path = second_path.text;
 	if (strlen(root) + strlen(name) >= PATH_MAX) return 0;
@@ -57,14 +58,14 @@ static long add_layer(enum layer layer, const char *root, const char *name, uint
 	return error;
 }
 
-// Of two equal names, that of the upper layer comes first.
+// If two entries have the same name, the entry of the upper layer comes first.
 static bool precedes(struct key a, struct key b) {
 	if (a.hash != b.hash) return a.hash < b.hash;
 	int order = strcmp(entry_of(a)->d_name, entry_of(b)->d_name);
 	return order ? order < 0 : a.offset < b.offset;
 }
 
-// sort_keys is a Shell sort: qsort may allocate.
+// sort_keys is a Shell sort, because qsort may allocate.
 static void sort_keys(void) {
 	size_t gap = 1;
 	while (gap < count / 3) gap = 3 * gap + 1;
@@ -118,7 +119,7 @@ static long put_entries(char *into, size_t size, uint32_t *position) {
 	return used;
 }
 
-// list_descriptors leaves out those of the library, and the real inodes.
+// list_descriptors lists /proc/self/fd. It hides the library's descriptors, and the real inode numbers.
 static long list_descriptors(int fd, char *into, unsigned size) {
 	long listed, used = 0;
 	while (!used && (listed = KERNEL(getdents64, fd, into, size)) > 0) {
@@ -134,7 +135,7 @@ static long list_descriptors(int fd, char *into, unsigned size) {
 	return used ?: listed;
 }
 
-// list_folder is getdents64.
+// list_folder implements getdents64.
 long list_folder(int fd, char *into, unsigned size) {
 	struct path *p = &first_path;
 	long offset = KERNEL(lseek, fd, 0, SEEK_CUR);

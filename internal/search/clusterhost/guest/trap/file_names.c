@@ -17,7 +17,8 @@ static uint64_t touch_folder(struct path *p) {
 	return status.st_ino;
 }
 
-// record_creation records a new file with the status that the path has. The target is that of a link, or empty.
+// record_creation records a new file with the status that the path has. target is the target of a symbolic link, or
+// empty.
 void record_creation(struct path *p, const char *target) {
 	struct record r = {.kind = OPENED, .file = p->status.st_ino, .mode = p->status.st_mode, .data = strlen(target)};
 	show_new_file(&p->status);
@@ -38,7 +39,8 @@ static long find_new(struct path *p, int base, const char *text) {
 	return prepare_folder(p);
 }
 
-// find_old finds a name that is about to be removed. The kernel complains later if its folder on the disk lacks it.
+// find_old finds a name that is about to be removed. If the folder on the disk lacks the name, the kernel later returns
+// an error.
 static long find_old(struct path *p, int base, const char *text) {
 	long error = find_path(p, base, text, KEEP_LINK);
 	if (error) return error;
@@ -47,7 +49,7 @@ static long find_old(struct path *p, int base, const char *text) {
 	return p->layer == IN_DISK ? 0 : -EROFS;
 }
 
-// make_file makes what the type in a mode says. Only a symbolic link has a target that is not empty.
+// make_file creates a file of the type in mode. target is empty except for a symbolic link.
 long make_file(int base, const char *text, int mode, const char *target) {
 	struct path *p = &first_path;
 	if (!target) return -EFAULT;
@@ -100,7 +102,7 @@ long link_name(int base, const char *text, int to_base, const char *to_text, int
 	return end_change(0);
 }
 
-// find_replaced finds the second name of a renaming. A file on the disk may hide one below it.
+// find_replaced finds the destination of a rename. A file on the disk may hide a file in a lower layer.
 static long find_replaced(struct path *p, int base, const char *text, int flags) {
 	long error = find_path(p, base, text, KEEP_LINK);
 	if (error || p->layer == IN_DISK) return error;

@@ -5,13 +5,14 @@
 #include <poll.h>
 #include <sys/inotify.h>
 
-// The kernel is not given these: nothing is synced, and not all file systems have O_DIRECT.
+// These flags are not passed to the kernel: nothing is really synced, and not all file systems have O_DIRECT.
 enum { EMULATED_FLAGS = O_SYNC | O_DSYNC | O_DIRECT };
 
 static char real_text[PATH_MAX];
 static enum layer working_layer; // of the working folder, once that is known
 
-// file_of returns what is known of a descriptor. It asks the kernel once, so it also knows those that were inherited.
+// file_of returns what is known of a descriptor. It asks the kernel at the first use, so it also knows inherited
+// descriptors.
 struct open_file *file_of(int fd) {
 	static struct open_file other;
 	struct descriptor *d = descriptor(fd);
@@ -49,14 +50,15 @@ static bool is_on_disk(int base) {
 	return working_layer == IN_DISK;
 }
 
-// open_directly is the usual case, with one system call: a relative path without links to a file on the disk.
+// open_directly handles the usual case with one system call: a relative path, without links, to a file on the disk.
 static long open_directly(int base, const char *text, int flags) {
 	struct open_how how = {.flags = flags, .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
 	if (!text || *text == '/' || guest_disk->has_fifos || !is_on_disk(base)) return -ENOENT;
 	return opened(KERNEL(openat2, base, text, &how, sizeof how), IN_DISK);
 }
 
-// open_again opens what a descriptor has open. The output is shared with it: the guest must not truncate that.
+// open_again opens the file that a descriptor has open. The output is duplicated instead, because the guest must not
+// truncate it.
 static long open_again(struct path *p, int flags) {
 	if (S_ISSOCK(p->status.st_mode)) return -ENXIO;
 	if (S_ISREG(p->status.st_mode) && p->status.st_nlink == 0) // a file in memory
@@ -65,7 +67,8 @@ static long open_again(struct path *p, int flags) {
 	return control_descriptor(&duplicate);
 }
 
-// has_had_writer reports whether a process has opened a named pipe for writing, given its end that does not block.
+// has_had_writer reports whether a process has opened a named pipe for writing. fd is a non-blocking read end of the
+// pipe.
 static bool has_had_writer(int fd) {
 	struct pollfd events = {.fd = fd, .events = POLLIN};
 	char byte;
@@ -178,7 +181,7 @@ long open_path(struct call *c, int base, const char *text, int flags, int mode) 
 	return fd;
 }
 
-// change_folder is chdir, or fchdir for an empty path.
+// change_folder implements chdir, and fchdir if the path is empty.
 long change_folder(int base, const char *text) {
 	struct path *p = &first_path;
 	long error = base == AT_FDCWD ? find_existing(p, base, text, FOLLOW) : find_open(p, base);
@@ -196,7 +199,8 @@ long get_folder(char *into, size_t size) {
 	return stpcpy(into, name) + 1 - into;
 }
 
-// watch_path is inotify_add_watch. It watches a copy on the disk, so that nothing on the machine causes an event.
+// watch_path implements inotify_add_watch. It watches a copy on the disk, so that nothing on the machine causes an
+// event.
 long watch_path(int fd, const char *text, uint32_t mask) {
 	struct path *p = &first_path;
 	long error = find_existing(p, AT_FDCWD, text, mask & IN_DONT_FOLLOW ? FOLLOW_IF_SLASH : FOLLOW) ?: copy_to_disk(p);

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 enum { BLOCK = 4096, FIRST_NUMBER = 100 };
-#define OLD_TIME (1000000000 * SECOND) // of what has no time of its own; the folders of a snapshot have it, too
+#define OLD_TIME (1000000000 * SECOND) // for files without their own time, and the folders of a snapshot
 
 static struct shown_file *clear_entry(struct shown_file *file) {
 	*file = (struct shown_file){.device = file->device, .inode = file->inode, .next = file->next};
@@ -18,7 +18,7 @@ static uint32_t *bucket_of(uint64_t device, uint64_t inode) {
 	return &guest_disk->buckets[(inode + device * 1009) % FILE_BUCKETS];
 }
 
-// find_entry returns NULL for a file that has none.
+// find_entry returns the entry of a file, or NULL if the file has no entry.
 struct shown_file *find_entry(uint64_t device, uint64_t inode) {
 	for (uint32_t at = *bucket_of(device, inode); at; at = guest_disk->files[at - 1].next) {
 		struct shown_file *file = &guest_disk->files[at - 1];
@@ -53,7 +53,7 @@ struct shown_file *shown_file_of(const struct stat *status) {
 	return shown_file(status->st_dev, status->st_ino, status->st_nlink > 0);
 }
 
-// show_new_file is shown_file_of for a file that was just created, whose inode an earlier one may have had.
+// show_new_file is like shown_file_of for a file that was just created, which may reuse the inode of an earlier file.
 struct shown_file *show_new_file(const struct stat *status) {
 	clear_entry(make_entry(status->st_dev, status->st_ino, false));
 	struct shown_file *file = shown_file_of(status);
@@ -73,8 +73,9 @@ void touch_status(const struct stat *status) {
 	make_entry(status->st_dev, status->st_ino, status->st_nlink > 0)->changed = wall_time();
 }
 
-// Installed files keep their times, by which Python and Java check their caches. Those of the test's folder would
-// differ between its copies. On the disk, the host has set the time of each file that the guest has not changed.
+// Installed files keep their times, by which Python and Java check their caches. The times in the test's folder are
+// hidden, because they would differ between its copies. On the disk, the host has set the time of each file that the
+// guest has not changed.
 int64_t modified_time(const struct stat *status, enum layer layer) {
 	if (layer == IN_DISK && shown_file_of(status)->has_time) return shown_file_of(status)->modified;
 	bool has_own = layer == IN_DISK || (layer == IN_MACHINE && S_ISREG(status->st_mode) && status->st_size > 0);
@@ -152,7 +153,8 @@ long get_extended_status(int base, const char *text, int flags, void *into) {
 	return 0;
 }
 
-// get_file_system is statfs, given the result of looking for the file. The disk has 100 GiB, as that of a Go node has.
+// get_file_system implements statfs. error is the result of looking for the file. The disk has 100 GiB, like the disk
+// of a Go node.
 long get_file_system(long error, void *into) {
 	enum { BLOCKS = (100LL << 30) / BLOCK, FLAGS_ARE_VALID = 0x20 };
 	if (error || !into) return error ?: -EFAULT;

@@ -4,7 +4,7 @@
 
 #include <sys/mman.h>
 
-// begin_sync is begin_operation for a sync.
+// begin_sync is like begin_operation, for a sync.
 static uint64_t begin_sync(const char *what, int fd) {
 	if (disk->cut_sync == disk->syncs + 1) {
 		disk->cut_at = disk->operations + 1;
@@ -27,7 +27,7 @@ static long finish_sync(struct record r) {
 	return fails ? -EIO : 0;
 }
 
-// sync_part syncs a part of a file. fd has it open, unless it is 0.
+// sync_part syncs a part of a file. fd is an open descriptor of the file, or 0.
 static long sync_part(const struct shown_file *file, int fd, uint64_t offset, uint64_t length, int mode) {
 	struct record r = {.kind = SYNCED, .file = file->inode, .offset = offset, .length = length, .mode = mode};
 	r.number = fd ? begin_sync("a sync of ", fd) : begin_sync("a sync of a mapped file", NO_FILE);
@@ -59,7 +59,7 @@ long sync_disk(void) {
 long prepare_mapping(struct call *c) {
 	int protection = c->a[2], flags = c->a[3], fd = c->a[4];
 	if (flags & MAP_ANONYMOUS || !(flags & MAP_SHARED)) return 0;
-	if (flags & MAP_SYNC) return -EOPNOTSUPP; // the disk is no persistent memory
+	if (flags & MAP_SYNC) return -EOPNOTSUPP; // the disk is not persistent memory
 	const struct open_file *f = file_of(fd);
 	struct stat status;
 	if (!is_disk_file(f) || !f->is_writable || KERNEL(fstat, fd, &status)) return 0;
@@ -127,7 +127,7 @@ static const struct shown_file *mapped_file(uint64_t inode) {
 
 long sync_memory(uint64_t address, uint64_t length, int flags) {
 	if (flags & MS_SYNC && flags & MS_ASYNC) return -EINVAL;
-	long error = KERNEL(msync, address, length, flags & ~MS_SYNC); // it only checks the arguments
+	long error = KERNEL(msync, address, length, flags & ~MS_SYNC); // the kernel only checks the arguments
 	if (!(flags & MS_SYNC) || !guest_disk->has_maps) return error;
 	struct mapping m;
 	for (uint64_t end = address + length; !error && address < end; address = m.end) {

@@ -2,19 +2,19 @@
 
 enum { GUEST_USER = 1000 }; // the user and the group that a guest sees, whoever runs it
 
-// What the library knows of a descriptor that is no socket. It is all zero until something needs it.
+// What the library knows of a descriptor that is not a socket. It is all zero until something needs it.
 struct open_file {
 	struct shown_file *shown;
 	uint8_t layer;     // an enum layer
 	uint8_t emulated;  // the flags that the kernel was not given; see file_of
 	bool is_examined;  // the fields that follow are valid, and so are shown and emulated
 	bool is_regular, is_writable, appends;
-	bool is_log; // a part of world->commit_log
+	bool is_log; // the file's path begins with world->commit_log
 };
 
 void start_disk(void);
 
-// control_file is fcntl, for the flags and the locks of a file.
+// control_file implements fcntl for the flags and the locks of a file.
 long control_file(struct call *c);
 
 // note_file_event wakes whoever waits for inotify. A change of a file may cause an event, and so may closing it.
@@ -26,7 +26,7 @@ const char *disk_root(void);
 // real_path finds the path on the machine from which a path of the guest is read. It returns 0 or an error, negated.
 long real_path(const char *path, char into[PATH_MAX]);
 
-// socket_path is real_path for a unix socket, which is always on the disk. If binds is set, the socket need not exist,
-// and note_socket must follow a bind that has succeeded.
+// socket_path is like real_path for a unix socket, which is always on the disk. If binds is set, the socket need not
+// exist, and note_socket must follow a bind that has succeeded.
 long socket_path(const char *path, bool binds, char into[PATH_MAX]);
 void note_socket(const char *path);

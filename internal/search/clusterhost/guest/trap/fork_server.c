@@ -1,5 +1,5 @@
-// A fork server is a program that the dynamic loader has loaded, and of which nothing has run. For each request of the
-// host, it forks the first process of a guest. fork_server_linux.go is the other side.
+// A fork server is a program that the dynamic loader has loaded, but whose own code has not run yet. For each request
+// of the host, it forks the first process of a guest. fork_server_linux.go is the other side.
 #include "trap.h"
 
 #include <link.h>
@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-// A request has the descriptors from 1 on that the guest begins with, and then one of its working folder.
+// A request carries the guest's initial descriptors, from 1 on, and then a descriptor of its working folder.
 enum { MAX_RECEIVED = WORLD_FD + OWN_COUNT, REQUEST_FD = MAX_RECEIVED + 1 };
 
 // receive returns the number of descriptors of a request, or 0 if the host is gone. They get the lowest free numbers.
@@ -23,7 +23,8 @@ static int receive(void) {
 	return (((struct cmsghdr *)control)->cmsg_len - CMSG_LEN(0)) / sizeof(int);
 }
 
-// fork_sibling makes a child of the host, with what glibc has told the kernel about the first thread.
+// fork_sibling forks a process whose parent is the host. It repeats what glibc has told the kernel about the first
+// thread.
 static long fork_sibling(void) {
 	int *tid = NULL;
 	long robust_list = 0, size = 0;
@@ -48,7 +49,8 @@ static int join_mappings(struct dl_phdr_info *library, size_t size, void *unused
 	return 0;
 }
 
-// serve_forks returns at once unless the host has passed a socket in place of the world. It then returns in each child.
+// serve_forks returns at once unless the host has passed a socket in place of the shared memory (WORLD_FD). With a
+// socket, it serves requests, and returns in each child.
 void serve_forks(void) {
 	struct stat status;
 	if (KERNEL(fcntl, OWN(WORLD_FD), F_GETFD) >= 0) return; // A guest has executed this program.

@@ -3,8 +3,8 @@
 
 #include <linux/futex.h>
 
-// key_of returns what the waiters of a futex have as their object. Processes may map a shared futex at different
-// addresses, so it is known only by its place in a page. No private futex lies at such a low address.
+// key_of returns the key under which tasks wait for a futex. Processes may map a shared futex at different addresses,
+// so its key is only its offset in a page. No private futex lies at such a low address.
 static uint64_t key_of(uint64_t address, bool private) {
 	enum { PAGE = 4096 }; // Larger pages are multiples of it.
 	return private ? address : PAGE + address % PAGE;
@@ -14,8 +14,8 @@ static bool waits_for(const struct task *t, uint64_t key, bool private, uint32_t
 	return t->object == key && t->futex_bits & bits && (!private || t->pid == self->pid);
 }
 
-// wake_futex returns how many tasks it has woken. Another shared futex may have the same key, so all waiters of that
-// wake: they must expect to wake in vain.
+// wake_futex returns how many tasks it has woken. Another shared futex may have the same key, so all waiters with that
+// key wake. Waiters must expect spurious wakeups anyway.
 long wake_futex(uint64_t address, bool private, long count, uint32_t bits) {
 	long woken = 0;
 	EACH_TASK(t) {

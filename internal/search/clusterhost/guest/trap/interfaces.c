@@ -1,4 +1,5 @@
-// The requests of ioctl about network interfaces. A guest has the two that a Go node has; see also netlink_linux.go.
+// The ioctl requests about network interfaces. A guest has the same two interfaces as a Go node; see also
+// netlink_linux.go.
 #include "trap.h"
 
 #include <net/if.h>

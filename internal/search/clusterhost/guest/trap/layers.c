@@ -1,5 +1,6 @@
-// What the disk lacks is read from below it: virtual files, the folder of the test, and the machine. None of these is
-// ever changed. Before a guest changes such a file, or adds a name to such a folder, the disk gets a copy.
+// Files that the disk lacks are read from the layers below it: virtual files, the folder of the test, and the machine.
+// These layers are never changed. Before a guest changes such a file, or adds a name to such a folder, the disk gets a
+// copy.
 #include "disk.h"
 
 static bool is_below_any(const char *name, const char *const folders[], size_t count) {
@@ -8,13 +9,13 @@ static bool is_below_any(const char *name, const char *const folders[], size_t c
 	return false;
 }
 
-// is_of_kernel reports whether a name is one that the disk cannot have.
+// is_of_kernel reports whether a name belongs to one of the kernel's file systems, and so cannot be on the disk.
 bool is_of_kernel(const char *name) {
 	static const char *const folders[] = {"/dev", "/proc", "/sys"};
 	return is_below_any(name, folders, COUNT(folders)) && !rest_below(name, "/dev/shm");
 }
 
-// is_state reports whether the machine keeps its state there, which must not make runs differ.
+// is_state reports whether a name is in a folder where the machine keeps its state, which must not make runs differ.
 static bool is_state(const char *name) {
 	static const char *const folders[] = {
 		"/tmp", "/run", "/data", "/dev", "/var/tmp", "/var/run", "/var/lock", "/var/log", "/var/cache", "/var/spool",
@@ -26,7 +27,7 @@ static bool is_state(const char *name) {
 	return is_below_any(name, folders, COUNT(folders)) && !is_below_any(name, exceptions, COUNT(exceptions));
 }
 
-// is_state_folder reports whether the machine has a folder there in which a package keeps its state, as PHP does in
+// is_state_folder reports whether a name is a folder of the machine in which a package keeps its state, as PHP does in
 // /var/lib/php/sessions. A guest finds such a folder, but sees none of its files.
 static bool is_state_folder(const char *name) {
 	static const char *const folders[] = {"/var/lib", "/var/log", "/var/cache", "/var/spool"};
@@ -35,7 +36,8 @@ static bool is_state_folder(const char *name) {
 	       !KERNEL(newfstatat, AT_FDCWD, name, &status, AT_SYMLINK_NOFOLLOW) && S_ISDIR(status.st_mode);
 }
 
-// is_installed reports whether a name is in a folder that the host has named, or with or_above on the way to one.
+// is_installed reports whether a name is in an installation folder that the host has named. With or_above, the
+// ancestors of such a folder count, too.
 static bool is_installed(const char *name, bool or_above) {
 	const char *folder = guest_disk->folders;
 	while (*(folder += strlen(folder) + 1))
@@ -48,10 +50,10 @@ bool is_listed_from_machine(const char *name) {
 	return strcmp(name, "/") && !is_of_kernel(name) && (!is_state(name) || is_installed(name, false));
 }
 
-// is_hidden_in_test reports whether a name is one that only some copies of the test's folder have.
+// is_hidden_in_test reports whether a name must be hidden because only some copies of the test's folder have it.
 bool is_hidden_in_test(const char *name) { return strstr(name, "__pycache__"); }
 
-// number_in returns -1 for a name that is no small number.
+// number_in parses a name as a small number, and returns -1 for any other name.
 int number_in(const char *name) {
 	if (strlen(name) > 6 || name[strspn(name, "0123456789")]) return -1;
 	int number = 0;
@@ -79,13 +81,14 @@ static bool look_in(struct path *p, enum layer layer, bool follows) {
 	if (layer == IN_TEST ? KERNEL(newfstatat, OWN(TEST_FOLDER_FD), name + 1, &p->status, flags)
 	                     : KERNEL(newfstatat, AT_FDCWD, name, &p->status, flags))
 		return false;
-	strcpy(stpcpy(p->lower, layer == IN_TEST ? TEST_FOLDER : ""), name); // the root of the disk is longer
+	strcpy(stpcpy(p->lower, layer == IN_TEST ? TEST_FOLDER : ""), name); // fits: the disk's root is longer
 	p->layer = layer;
 	return true;
 }
 
-// A whiteout hides a name below the disk, after the guest has removed the file that covered it. It stays for ever: if a
-// power cut undoes the removal, the disk has the file again. Its entry has this device, and the hash of its name.
+// A whiteout hides a name in the layers below the disk, after the guest has removed the file that covered the name. It
+// stays for ever: if a power cut undoes the removal, the disk has the file again. A whiteout's entry has this device,
+// and the hash of the name as its inode.
 #define WHITEOUT_DEVICE UINT64_MAX
 
 static uint64_t hash_text(uint64_t hash, const char *text) {
@@ -124,7 +127,7 @@ long look_below(struct path *p, bool follows) {
 	return 0;
 }
 
-// covered_type returns the type of what a file on the disk hides below it, or 0.
+// covered_type returns the type of the file in a lower layer that a file on the disk hides, or 0.
 mode_t covered_type(struct path *p) {
 	static struct path below;
 	if (p->layer != IN_DISK || p->ending >= ENDS_IN_DOT) return 0;
@@ -156,7 +159,8 @@ static long make_folders(struct path *p) {
 	return 0;
 }
 
-// finish_copy gives a time to the folders above a path, and has the host take over what is new. No power cut takes it.
+// finish_copy sets the times of the folders above a path, and has the host register the new files, which survive any
+// power cut.
 static void finish_copy(struct path *p) {
 	name_of(p);
 	for (char *slash = p->text + disk->root_len; slash; slash = strchr(slash + 1, '/')) {

@@ -1,4 +1,4 @@
-// What else a program can learn about its machine, or ask of it. Each guest sees the same one.
+// What else a program can learn about its machine, or ask of it. All guests see the same machine.
 #include "calls.h"
 
 #include <sched.h>
@@ -7,7 +7,7 @@
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
 
-// Limits are remembered, but not enforced. Only that of the stack is real.
+// Limits are remembered, but not enforced. Only the stack limit is real.
 static struct rlimit limits[RLIM_NLIMITS];
 
 void start_machine(void) {
@@ -54,7 +54,7 @@ long control_process(const struct call *c) {
 	case PR_SET_DUMPABLE: case PR_SET_PTRACER: case PR_SET_TIMERSLACK: case PR_SET_KEEPCAPS: case SET_MAPPING_NAME:
 	case PR_CAPBSET_READ: case PR_GET_KEEPCAPS: case PR_GET_THP_DISABLE: case PR_GET_SECCOMP: case PR_GET_SECUREBITS:
 	case PR_CAP_AMBIENT:
-		if ((int)c->a[0] == PR_CAPBSET_READ && c->a[1] > 40) return -EINVAL; // libcap counts the capabilities so.
+		if ((int)c->a[0] == PR_CAPBSET_READ && c->a[1] > 40) return -EINVAL; // libcap probes their number.
 		return 0;
 	case PR_GET_DUMPABLE:
 		return 1;

@@ -1,5 +1,5 @@
-// Memory is real. Segments of System V would outlive a guest that is killed, so they are shared mappings, which only
-// the process that has created them and its children know.
+// Memory is real. System V segments would outlive a guest that is killed, so they are emulated by shared mappings,
+// which only the creating process and its children know.
 #include "calls.h"
 
 #include <sys/mman.h>
@@ -44,17 +44,18 @@ long attach_segment(int id, long address) {
 	return segment_of(id) ? segment_of(id)->address : -EINVAL;
 }
 
-// advise_memory frees pages at once that are only offered. The kernel would decide when it takes them.
+// advise_memory implements madvise. For MADV_FREE it frees the pages at once, because the moment at which the kernel
+// would free them varies between runs.
 long advise_memory(struct call *c) {
 #ifdef __aarch64__
-	// Where the offer works, Redis looks for a bug of the kernel in /proc/self/smaps, and ends without that file.
+	// Where MADV_FREE works, Redis looks for a kernel bug in /proc/self/smaps, and exits if that file is missing.
 	if ((int)c->a[2] == MADV_FREE) return -EINVAL; // as before Linux 4.5
 #endif
 	if ((int)c->a[2] == MADV_FREE) c->a[2] = MADV_DONTNEED;
 	return pass(c);
 }
 
-// get_residence is mincore. All pages seem to be in memory.
+// get_residence implements mincore. All pages seem to be in memory.
 long get_residence(struct call *c) {
 	long error = pass(c);
 	if (!error) memset((void *)c->a[2], 1, (c->a[1] + page_size - 1) / page_size);

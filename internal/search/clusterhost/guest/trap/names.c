@@ -6,7 +6,7 @@ static const struct {
 	const char *path, *text;
 } resolver_files[] = {
 	{"/etc/hosts", "127.0.0.1 localhost\n::1 ip6-localhost ip6-loopback\n"},
-	// Without a list, resolvers would search the domain of the node's own name, in which all names exist.
+	// Without a search list, resolvers would search the domain of the node's own name, in which all names exist.
 	{"/etc/resolv.conf", "nameserver 127.0.0.11\nsearch invalid\noptions ndots:0\n"},
 	{"/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\nservices: files\nprotocols: files\n"},
 	{"/etc/host.conf", "multi on\n"},

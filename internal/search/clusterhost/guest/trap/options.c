@@ -1,4 +1,4 @@
-// The options of simulated sockets. Their defaults are those of an unchanged Linux, whatever the machine has.
+// The options of simulated sockets. They have Linux's default values, whatever the machine's settings are.
 #include "trap.h"
 
 #include <netinet/in.h>
@@ -69,7 +69,7 @@ static bool lacks_level(const struct socket *s, int level) {
 	return (level == IPPROTO_TCP && s->protocol != TCP) || (level == IPPROTO_IPV6 && !s->is_ipv6);
 }
 
-// read_patience takes the value of SO_RCVTIMEO or SO_SNDTIMEO.
+// read_patience parses the timeout of SO_RCVTIMEO or SO_SNDTIMEO.
 long read_patience(const void *value, socklen_t size, int64_t *patience) {
 	const struct timeval *t = value;
 	if (size < sizeof *t) return -EINVAL;
@@ -80,7 +80,7 @@ long read_patience(const void *value, socklen_t size, int64_t *patience) {
 	return 0;
 }
 
-// copy_option differs from copy_result in the size that it stores.
+// copy_option is like copy_result, but stores the size that it has copied instead of the whole size.
 static long copy_option(void *into, socklen_t *room, const void *value, socklen_t size) {
 	return copy_result(into, room, value, room && *room < size ? *room : size);
 }
@@ -150,7 +150,7 @@ static long get_tcp_info(const struct socket *s, void *value, socklen_t *size) {
 	return copy_option(value, size, &info, sizeof info);
 }
 
-// get_property returns NOT_MINE unless the option is one of SOL_SOCKET that is no stored number.
+// get_property returns NOT_MINE unless the option belongs to SOL_SOCKET and is not just a stored number.
 static long get_property(struct socket *s, int name, void *value, socklen_t *size) {
 	switch (name) {
 	case SO_ERROR:

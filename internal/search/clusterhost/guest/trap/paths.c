@@ -6,7 +6,7 @@ enum { MAX_LINKS = 40 };
 
 struct path first_path, second_path;
 
-// The names that are left to resolve end with this buffer.
+// The path components that are left to resolve are kept at the end of this buffer.
 static char pending[2 * PATH_MAX], *next;
 static char link_text[PATH_MAX];
 
@@ -59,7 +59,8 @@ const char *name_of(struct path *p) {
 	return with_ending(p, p->length == disk->root_len ? "/" : "") + disk->root_len;
 }
 
-// on_disk returns the path for a call that changes the disk. It has an ending for which the kernel has the right error.
+// on_disk returns the path for a call that changes the disk. It keeps an ending such as "/" or "/.", so that the kernel
+// returns the right error.
 const char *on_disk(struct path *p) {
 	return with_ending(p, p->ending == ENDS_IN_NAME ? "" : p->ending == ENDS_IN_SLASH ? "/" : "/.");
 }
@@ -164,7 +165,7 @@ static bool follows_last(enum last_link last, bool has_slash) {
 	return last == FOLLOW || last == (has_slash ? FOLLOW_IF_SLASH : FOLLOW_UNLESS_SLASH);
 }
 
-// take_name handles a name that was pushed.
+// take_name handles a component that was just appended to the path.
 static long take_name(struct path *p, enum last_link last, int *links) {
 	bool is_last = !next[strspn(next, "/")];
 	p->ending = *next ? ENDS_IN_SLASH : ENDS_IN_NAME;
@@ -176,7 +177,7 @@ static long take_name(struct path *p, enum last_link last, int *links) {
 	return ++*links > MAX_LINKS ? -ELOOP : follow_link(p);
 }
 
-// find_path resolves a path, which begins at the folder base if it is relative. A missing file is no error.
+// find_path resolves a path, which begins at the folder base if it is relative. A missing file is not an error.
 long find_path(struct path *p, int base, const char *text, enum last_link last) {
 	long error = begin(p, base, text);
 	for (int links = 0; !error;) {
@@ -192,7 +193,7 @@ long find_path(struct path *p, int base, const char *text, enum last_link last) 
 	return look_below(p, p->ending >= ENDS_IN_DOT || follows_last(last, p->ending == ENDS_IN_SLASH));
 }
 
-// find_existing is find_path for a file that must exist.
+// find_existing is like find_path, for a file that must exist.
 long find_existing(struct path *p, int base, const char *text, enum last_link last) {
 	long error = find_path(p, base, text, last);
 	if (error || p->layer == NO_LAYER) return error ?: -ENOENT;
@@ -209,7 +210,7 @@ long find_open(struct path *p, int fd) {
 	return 0;
 }
 
-// find_target is find_existing for a call with the flags AT_EMPTY_PATH and AT_SYMLINK_NOFOLLOW.
+// find_target is like find_existing, for a call with the flags AT_EMPTY_PATH and AT_SYMLINK_NOFOLLOW.
 long find_target(struct path *p, int base, const char *text, int flags) {
 	if (flags & AT_EMPTY_PATH && (!text || !*text)) {
 		if (base != AT_FDCWD) return find_open(p, base);

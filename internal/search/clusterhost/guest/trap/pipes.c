@@ -1,4 +1,4 @@
-// Pipes and unix sockets. They are the kernel's, which is never asked to wait.
+// Pipes and unix sockets. They are real objects of the kernel, but the library never lets the kernel block on them.
 #include "calls.h"
 
 #include <sys/un.h>
@@ -35,13 +35,14 @@ long transfer_pipe(struct transfer *t) {
 	return result ? note_transfer(t, result) : 0;
 }
 
-// The kernel gets an abstract name with the instance of the guest after its first byte, so no other process has it. It
-// gets a path relative to the root of the disk, which is as long as the guest's, and the same in each run.
+// In an abstract socket name, the guest's instance number is inserted after the first byte, so that no other process
+// has the name. A socket path is passed relative to the root of the disk, so it is as long as the guest's path, and the
+// same in each run.
 enum { PATH_AT = offsetof(struct sockaddr_un, sun_path), MARK_AT = PATH_AT + 1, MARK_SIZE = sizeof(uint64_t) };
 
 struct unix_address {
 	struct sockaddr_un name;
-	char end; // of a path that fills the name
+	char end; // terminates a path that fills sun_path
 	socklen_t size;
 };
 
@@ -171,8 +172,8 @@ long open_unix_pair(int type, int protocol, int ends[2]) {
 	return 0;
 }
 
-// The kernel keeps the timeouts of a socket for all its descriptors, but rounds them to its ticks. So it gets
-// microseconds in place of seconds. It never waits that long, because it never waits.
+// The kernel keeps the timeouts of a socket for all its descriptors, but rounds them to its ticks. So they are scaled
+// up: each microsecond is stored as a second. That does no harm, because the kernel never waits.
 int64_t unix_patience(int fd, enum direction direction) {
 	struct timeval stored = {0};
 	int name = direction == READING ? SO_RCVTIMEO : SO_SNDTIMEO;
@@ -242,7 +243,7 @@ long accept_unix(struct call *c, int flags) {
 	return fd;
 }
 
-// listen_on_unix asks for a long queue, because connect would wait in real time for a full one.
+// listen_on_unix asks for a long queue, because connect would wait in real time if the queue were full.
 long listen_on_unix(int fd) { return KERNEL(listen, fd, MAX_SOCKETS); }
 
 long shut_down_unix(struct call *c) {
@@ -250,7 +251,7 @@ long shut_down_unix(struct call *c) {
 	return pass(c);
 }
 
-// get_unix_address is for getsockname and getpeername.
+// get_unix_address implements getsockname and getpeername.
 long get_unix_address(struct call *c) {
 	struct unix_address address = {.size = sizeof address.name};
 	return kernel(c->number, c->a[0], (long)&address.name, (long)&address.size, 0, 0, 0)

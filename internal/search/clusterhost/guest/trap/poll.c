@@ -1,10 +1,10 @@
 // Waiting for descriptors: in a call that blocks, in poll, and in select.
 #include "trap.h"
 
-static unsigned calls_in_vain; // that have not blocked, and found nothing, since this process last waited
+static unsigned calls_in_vain; // non-blocking calls that found nothing since this process last waited
 
-// yield_if_spinning lets others run in a loop that polls without ever waiting, and lets time pass: 1 µs at first, and
-// at most 1 ms.
+// yield_if_spinning lets other tasks run during a loop that polls without ever waiting, and lets time pass: 1 µs at
+// first, and at most 1 ms.
 void yield_if_spinning(void) {
 	enum { CALLS_BETWEEN_PAUSES = 256, FIRST_PAUSE = 1000, MAX_DOUBLINGS = 10 };
 	if (++calls_in_vain % CALLS_BETWEEN_PAUSES) return;
@@ -34,8 +34,8 @@ static int64_t deadline_of(int fd, enum direction direction) {
 	return patience ? after(patience) : NEVER;
 }
 
-// await_descriptor is for a call that cannot continue. It returns 0 if that is worth another attempt, and otherwise the
-// result of the call.
+// await_descriptor is for a call that would block. It returns 0 if the call should be attempted again, and otherwise
+// the result of the call.
 long await_descriptor(struct call *c, struct wait *w) {
 	if (!w->deadline && is_nonblocking(w->fd)) {
 		yield_if_spinning();
@@ -51,8 +51,8 @@ long await_descriptor(struct call *c, struct wait *w) {
 	return 0;
 }
 
-// await_change waits until a socket that the task watches changes, or perhaps a descriptor of the kernel. It returns 0
-// or -EINTR. The mask is that of the signals meanwhile, or NULL.
+// await_change waits until a socket that the task watches changes, or with of_kernel a descriptor of the kernel. It
+// returns 0 or -EINTR. mask is the signal mask during the wait, or NULL.
 long await_change(struct call *c, int64_t deadline, const uint64_t *mask, bool of_kernel) {
 	long error = mask ? interruption_under(*mask) : interruption(c, false);
 	if (!error) await_object(deadline, of_kernel);
@@ -65,7 +65,7 @@ static bool has_kernel_descriptor(const struct pollfd *list, size_t count) {
 	return false;
 }
 
-// poll_now is poll without waiting.
+// poll_now implements poll without waiting.
 static long poll_now(struct pollfd *list, size_t count) {
 	bool asks_kernel = has_kernel_descriptor(list, count);
 	long ready = asks_kernel ? KERNEL(ppoll, list, count, &(struct timespec){0}) : 0;
@@ -81,7 +81,7 @@ static long poll_now(struct pollfd *list, size_t count) {
 	return ready;
 }
 
-// watch_all prepares a wait, and reports whether it is also one for the kernel.
+// watch_all prepares a wait, and reports whether it includes descriptors of the kernel.
 static bool watch_all(const struct pollfd *list, size_t count) {
 	for (const struct pollfd *p = list; p < list + count; p++) {
 		const struct descriptor *d = descriptor(p->fd);
@@ -106,7 +106,7 @@ long poll_descriptors(struct call *c, int64_t deadline, const uint64_t *mask) {
 	}
 }
 
-// select is poll for one word of its three sets after another.
+// select is implemented by poll, for one word of its three sets at a time.
 enum { SETS = 3, WORD = 64 };
 static const short asked_by_set[SETS] = {POLLIN, POLLOUT, POLLPRI};
 static const short counted_by_set[SETS] = {POLLIN | POLLHUP | POLLERR, POLLOUT | POLLERR, POLLPRI};
@@ -127,7 +127,7 @@ static size_t list_word(const struct selection *s, int word, struct pollfd list[
 	return count;
 }
 
-// select_now returns how many bits are ready. If it stores, it clears the others.
+// select_now returns how many bits are ready. If stores is set, it clears the bits that are not ready.
 static long select_now(const struct selection *s, bool stores) {
 	long ready = 0;
 	for (int word = 0; word * WORD < s->count; word++) {

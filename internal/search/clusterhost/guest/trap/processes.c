@@ -1,5 +1,5 @@
-// Processes are real. The guest sees IDs and groups of its own, and can signal only its own processes. Really they all
-// stay in the group of the first one, by which the host kills them.
+// Processes are real. The guest sees simulated IDs and groups, and can signal only its own processes. In reality, all
+// processes stay in the group of the first process, by which the host kills them.
 #include "calls.h"
 
 #include <poll.h>
@@ -28,7 +28,7 @@ int32_t visible_id(int32_t pid) {
 	return 1;
 }
 
-// new_child returns a free entry, or that of an orphan, for which nobody can wait.
+// new_child returns a free entry, or the entry of an orphan, for which nobody can wait.
 static struct child *new_child(void) {
 	EACH_CHILD(child) {
 		if (!child->id || !find_process(child->parent)) return child;
@@ -36,7 +36,7 @@ static struct child *new_child(void) {
 	return world->used_children < MAX_TASKS ? &world->children[world->used_children++] : NULL;
 }
 
-// start_process takes vfork for fork. So posix_spawn does not learn that execve has failed: the child exits with 127.
+// start_process treats vfork as fork. So posix_spawn does not learn that execve has failed: the child exits with 127.
 static long start_process(struct call *c, struct task *t) {
 	enum { KNOWN = CSIGNAL | CLONE_VM | CLONE_VFORK | CLONE_PARENT_SETTID | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID };
 	long flags = c->a[0];
@@ -76,8 +76,8 @@ static bool selects(int32_t wanted, int32_t id, int32_t group) {
 	return wanted == -1 || group == (wanted ? -wanted : process->group);
 }
 
-// await_child sets exited to a child whose exit the host has seen. It stays NULL if there is none and none is waited
-// for.
+// await_child sets exited to a child whose exit the host has seen. exited stays NULL if there is no such child and the
+// call does not wait.
 static long await_child(struct call *c, int32_t wanted, int options, struct child **exited) {
 	for (long error = 0;; error = interruption(c, true)) {
 		bool exists = false;
@@ -128,8 +128,8 @@ long wait_for_info(struct call *c) {
 	return 0;
 }
 
-// signal_task sends a signal to a thread, or to its process. After SIGKILL, it waits until the files of that are
-// closed.
+// signal_task sends a signal to a thread, or to its process. After SIGKILL, it waits until the files of that process
+// are closed.
 static long signal_task(const struct task *t, bool whole_process, int signal) {
 	if (!signal) return 0;
 	if (signal == SIGSTOP) return refuse_call(EINVAL, "the signal SIGSTOP", -1, -1);
@@ -145,7 +145,7 @@ static long signal_task(const struct task *t, bool whole_process, int signal) {
 
 long signal_processes(int32_t wanted, int signal) {
 	long result = -ESRCH;
-	EACH_CHILD(child) { // One that has exited still exists until it is waited for.
+	EACH_CHILD(child) { // A child that has exited still exists until it is waited for.
 		if (child->id && child->id == wanted && find_process(child->parent)) result = 0;
 	}
 	EACH_TASK(t) {

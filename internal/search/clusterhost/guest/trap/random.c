@@ -9,7 +9,8 @@ void fill_random(void *buffer, size_t size) {
 	}
 }
 
-// OpenSSL would mix in the cycle counter and addresses, which not every machine can fix. It is also slow to start.
+// OpenSSL would mix in the cycle counter and addresses, which not every machine can make deterministic. Its generator
+// is also slow to start.
 EXPORTED int RAND_bytes(unsigned char *buffer, int size) {
 	fill_random(buffer, size);
 	return 1;

@@ -94,7 +94,7 @@ long set_action(int signal, const struct action *wanted, struct action *old) {
 	return 0;
 }
 
-// set_mask changes the mask that the return from the handler restores.
+// set_mask changes the signal mask that is restored when the library's SIGSYS handler returns.
 long set_mask(struct call *c) {
 	int how = c->a[0];
 	uint64_t old = MASK_OF(c);
@@ -107,7 +107,7 @@ long set_mask(struct call *c) {
 	return 0;
 }
 
-// set_signal_stack also changes the stack that the return from the handler restores.
+// set_signal_stack also changes the signal stack that is restored when the library's SIGSYS handler returns.
 long set_signal_stack(struct call *c) {
 	long error = pass(c);
 	if (!error && c->a[0]) c->context->uc_stack = *(stack_t *)c->a[0];
@@ -128,7 +128,7 @@ static long effect_of_pending(uint64_t mask) {
 	const uint64_t harmless = BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT);
 	uint64_t pending = 0;
 	KERNEL(rt_sigpending, &pending, sizeof pending);
-	if (watches_spins) mask |= BIT(SIGSEGV); // A tick comes at any moment.
+	if (watches_spins) mask |= BIT(SIGSEGV); // A tick of spins.c may come at any moment.
 	for (pending &= ~mask; pending; pending &= pending - 1) {
 		int signal = __builtin_ctzll(pending) + 1;
 		const struct action *a = action_of(signal);

@@ -3,7 +3,7 @@
 
 bool may_block(int fd) { return descriptor(fd)->kind >= PIPE; }
 
-// check_socket returns the error for a descriptor that is no socket.
+// check_socket returns the error for a descriptor that is not a socket.
 long check_socket(int fd) {
 	enum fd_kind kind = descriptor(fd)->kind;
 	return kind >= UNIX ? 0 : kind == UNKNOWN ? -EBADF : -ENOTSOCK;
@@ -25,7 +25,7 @@ long write_parts(struct call *c, struct iovec *parts, int count) {
 	return write_file(c, parts, count, AT_POSITION, 0);
 }
 
-// transfer_addressed is for sendto and recvfrom.
+// transfer_addressed implements sendto and recvfrom.
 long transfer_addressed(struct call *c, enum direction direction) {
 	struct iovec part = {(void *)c->a[1], c->a[2]};
 	struct msghdr message = {.msg_name = (void *)c->a[4], .msg_iov = &part, .msg_iovlen = 1};
@@ -43,7 +43,7 @@ long transfer_message(struct call *c, enum direction direction) {
 
 int64_t after_milliseconds(int duration) { return duration < 0 ? NEVER : after(duration * (SECOND / 1000)); }
 
-// wait_for runs a wait whose timeout is a timespec, or NULL for none, and leaves there what remains of it.
+// wait_for runs a wait whose timeout is a timespec, or NULL for none, and stores the remaining time in the timespec.
 long wait_for(waiter *wait, struct call *c, struct timespec *timeout, const uint64_t *mask) {
 	if (timeout && (timeout->tv_sec < 0 || timeout->tv_nsec < 0 || timeout->tv_nsec >= SECOND)) return -EINVAL;
 	int64_t deadline = after(nanoseconds(timeout));

@@ -56,7 +56,7 @@ long open_socket(int family, int type, int protocol) {
 	if (simulated < 0) return simulated;
 	struct socket *s = free_slot();
 	if (!s) {
-		submit(NULL, (struct request){.kind = REQUEST_FLUSH}); // it frees the slots of those that are closed
+		submit(NULL, (struct request){.kind = REQUEST_FLUSH}); // frees the slots of closed sockets
 		s = free_slot();
 	}
 	if (!s) return refuse_call(ENFILE, "more sockets than", MAX_SOCKETS, -1);

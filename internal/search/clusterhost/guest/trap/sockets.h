@@ -1,17 +1,17 @@
 // Descriptors and sockets. trap.h includes this.
 //
-// Pipes and unix sockets are the kernel's: a task asks it without waiting, and parks until the answer may be another
-// one. TCP, UDP and netlink sockets are simulated in the world, together with the host. The descriptor of such a socket
-// is an unconnected unix socket. So the kernel follows it through dup, fork, execve and SCM_RIGHTS, and the host learns
-// from the epoll instance NETWORK_FD when the last copy is closed.
+// Pipes and unix sockets are the kernel's: a task makes a non-blocking call, and parks until the result may have
+// changed. TCP, UDP and netlink sockets are simulated in the shared memory (world), together with the host. The
+// descriptor of such a socket is an unconnected unix socket. So the kernel follows it through dup, fork, execve and
+// SCM_RIGHTS, and the host learns from the epoll instance NETWORK_FD when the last copy is closed.
 
 #include <poll.h>
 #include <sys/socket.h>
 
 enum { MAX_FDS = 16384 };
-enum { DEFAULT_BUFFER = 212992 }; // net.core.wmem_default and wmem_max of an unchanged Linux
+enum { DEFAULT_BUFFER = 212992 }; // Linux's default for net.core.wmem_default and wmem_max
 
-// A PIPE is anything of the kernel but a socket on which read or write may block, such as an eventfd.
+// A PIPE is any kernel object, other than a socket, on which read or write may block, such as an eventfd.
 enum fd_kind { UNKNOWN, PLAIN, ON_DISK, RANDOM, EPOLL, PIPE, UNIX, SIMULATED };
 enum direction { READING, WRITING };
 
@@ -29,7 +29,7 @@ struct wait {
 	int fd;
 	enum direction direction;
 	struct socket *socket; // NULL for a descriptor of the kernel
-	int64_t deadline;      // 0 until it has blocked
+	int64_t deadline;      // 0 until the call has blocked
 };
 
 // A transfer is a call that reads or writes.

@@ -1,6 +1,6 @@
-// Loops that wait for another thread without any call, as MySQL's do when it starts a thread. Only one thread runs, so
-// they would never end. A timer of CPU time finds them. It fires at any moment, but such a loop changes nothing, so the
-// run is the same whichever of its rounds is interrupted.
+// Spin loops that wait for another thread without any system call, as MySQL's do when it starts a thread. Only one
+// thread runs, so they would never end. A timer of CPU time finds them. It fires at any moment, but such a loop changes
+// nothing, so the run is the same whichever of its rounds is interrupted.
 #include "trap.h"
 
 #include <time.h>
@@ -11,7 +11,7 @@ bool has_spin_sample;
 
 bool watches_spins;
 
-// watch_spins starts the timer if the host has asked for it. Its signal is one that a program cannot block.
+// watch_spins starts the timer if the host has asked for it. The timer uses a signal that a program cannot block.
 void watch_spins(char **environment) {
 	enum { INTERVAL = 500000 };
 	while (*environment && strcmp(*environment, "WINDTUNNEL_SPINS=1")) environment++;
@@ -23,7 +23,8 @@ void watch_spins(char **environment) {
 	if (KERNEL(timer_create, CLOCK_PROCESS_CPUTIME_ID, &event, &timer) == 0) KERNEL(timer_settime, timer, 0, &times, 0);
 }
 
-// note_tick lets a thread yield that is in such a loop. One that counts its rounds has other registers at each tick.
+// note_tick makes a thread yield if it is in a spin loop. A loop that counts its rounds is not a spin loop, and has
+// different registers at each tick.
 void note_tick(const ucontext_t *context) {
 	if (!is_near_pause(context)) return;
 	bool spins = has_spin_sample && has_same_registers(&sample, &context->uc_mcontext);

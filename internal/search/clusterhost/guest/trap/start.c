@@ -1,11 +1,11 @@
-// The start of a process: of the first one of a guest, and of each that has executed another program.
+// The start of a process: of a guest's first process, and of each process that has executed another program.
 #include "trap.h"
 
 #include <sys/auxv.h>
 #include <sys/mman.h>
 
-// The mapping of the world has a fixed size, because it decides the addresses of later ones. Programs hash these, so
-// stored failures would not replay after a change of the world.
+// The mapping of the shared memory (world) has a fixed size, because it decides the addresses of later mappings.
+// Programs hash addresses, so stored failures would otherwise not replay after a change of struct world.
 enum { WORLD_ROOM = 0x20373000 };
 _Static_assert(sizeof(struct world) <= WORLD_ROOM, "the world is too large");
 
@@ -23,7 +23,7 @@ void give_up(enum lack why) {
 // move_descriptors reports whether this is the first process, whose descriptors are where the host has put them.
 static bool move_descriptors(void) {
 	if (KERNEL(fcntl, OWN(WORLD_FD), F_GETFD) >= 0) return false;
-	KERNEL(close_range, WORLD_FD + OWN_COUNT, ~0U, 0); // The host may have inherited some, as from a shell.
+	KERNEL(close_range, WORLD_FD + OWN_COUNT, ~0U, 0); // The host may have inherited descriptors.
 	for (int fd = WORLD_FD; fd < WORLD_FD + OWN_COUNT; fd++) {
 		if (KERNEL(dup3, fd, OWN(fd), 0) >= 0) KERNEL(close, fd);
 		else KERNEL(dup3, OWN(WORLD_FD), OWN(fd), 0); // The program must not get the number.
@@ -46,7 +46,8 @@ static void pin(void) {
 	KERNEL(sched_setaffinity, 0, sizeof set, set);
 }
 
-// find_task continues the turn of the thread that has called execve as that of the main thread. The others have ended.
+// find_task continues the turn of the thread that has called execve, which is now the main thread. The other threads
+// have ended.
 static void find_task(int pid) {
 	EACH_TASK(t) {
 		if (t->pid != pid) continue;
@@ -70,7 +71,7 @@ static void hide_preload(char **environment) {
 	}
 }
 
-// The library is linked with -z initfirst, so this runs before the constructors of all others, also that of libc.
+// The library is linked with -z initfirst, so this runs before the constructors of all other libraries, including libc.
 __attribute__((constructor)) static void start(int count, char **arguments, char **environment) {
 	(void)count;
 	(void)arguments;

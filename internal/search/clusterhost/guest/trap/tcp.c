@@ -23,7 +23,8 @@ short tcp_events(struct socket *s) {
 	return events;
 }
 
-// empty_result returns the result of a read that finds no data. An error stays for the next call after a part.
+// empty_result returns the result of a read that finds no data. After a partial read, an error is kept for the next
+// call.
 static long empty_result(struct socket *s, const struct transfer *t) {
 	if (s->peer_ended) return 0;
 	if (s->pending_error) return t->done ? 0 : take_error(s);
@@ -49,7 +50,7 @@ static long receive(struct socket *s, struct transfer *t) {
 }
 
 static long fail_to_send(struct socket *s, const struct transfer *t) {
-	if (t->done) return -EPIPE; // the call returns the part
+	if (t->done) return -EPIPE; // the call returns the bytes written so far
 	long error = take_error(s) ?: -EPIPE;
 	if (error == -EPIPE && !(t->flags & MSG_NOSIGNAL)) KERNEL(tgkill, self->pid, self->tid, SIGPIPE);
 	return error;

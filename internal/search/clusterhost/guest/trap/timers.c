@@ -1,5 +1,5 @@
 // The timers of a process: its alarm, POSIX timers, and timer descriptors. The host wakes the main thread when the
-// first one is due.
+// first timer is due.
 #include "calls.h"
 
 #include <poll.h>
@@ -12,12 +12,12 @@ struct timer {
 	enum timer_kind kind;
 	int clock;
 	int64_t due, interval;
-	int fd; // an eventfd, which counts as a timer descriptor does
+	int fd; // an eventfd, which counts expirations like a timerfd
 	int signal, thread;
 	union sigval value;
 };
 
-// The first one is the alarm. The index of a POSIX timer is its ID.
+// The first timer is the alarm. The index of a POSIX timer is its ID.
 static struct timer timers[256];
 static int used_timers;
 
@@ -85,7 +85,7 @@ static int64_t time_left(const struct timer *t) {
 	return t->due == NEVER ? 0 : t->due > world->now ? t->due - world->now : 1;
 }
 
-// set_timer also tells the old setting. Both may be NULL.
+// set_timer sets a timer, and returns its previous setting. The new and the previous setting may each be NULL.
 long set_timer(struct timer *t, bool absolute, const struct itimerspec *wanted, struct itimerspec *old) {
 	if (!t) return -EINVAL;
 	struct itimerspec before = {timespec_of(t->interval), timespec_of(time_left(t))};

@@ -1,4 +1,4 @@
-// Reading and writing of descriptors that may block. Each kind makes attempts that do not wait.
+// Reading and writing of descriptors that may block. Each kind of descriptor is served by non-blocking attempts.
 #include "trap.h"
 
 #include <sys/mman.h>
@@ -43,7 +43,7 @@ static long attempt(struct socket *s, struct transfer *t) {
 	return -EBADF; // another thread has closed it
 }
 
-// wants_all reports whether a transfer goes on after a part.
+// wants_all reports whether a transfer continues after a partial result.
 static bool wants_all(const struct socket *s, const struct transfer *t) {
 	if (t->direction == WRITING) return true;
 	if (!(t->flags & MSG_WAITALL)) return false;
@@ -78,7 +78,7 @@ long transfer(struct call *c, int fd, enum direction direction, struct msghdr *m
 	}
 }
 
-// transfer_messages is for sendmmsg and recvmmsg. As in Linux, the timeout is checked only after a message.
+// transfer_messages implements sendmmsg and recvmmsg. As in Linux, the timeout is checked only after a message.
 long transfer_messages(struct call *c, enum direction direction) {
 	struct mmsghdr *messages = (struct mmsghdr *)c->a[1];
 	unsigned count = c->a[2], done = 0;
@@ -112,7 +112,7 @@ static long copy_file(struct call *c, char *buffer, int64_t offset, size_t size)
 	return done;
 }
 
-// send_file is sendfile to a socket or a pipe. Its buffer is its own, because other threads run while it waits.
+// send_file implements sendfile to a socket or a pipe. It has its own buffer, because other threads run while it waits.
 long send_file(struct call *c) {
 	int file = c->a[1];
 	int64_t *position = (int64_t *)c->a[2];

@@ -21,7 +21,7 @@
 
 #pragma GCC visibility push(hidden)
 
-// A call is handled in a signal handler, with all signals blocked. Others arrive when that returns.
+// A call is handled in a signal handler, with all signals blocked. Other signals arrive when the handler returns.
 struct call {
 	long number, a[6];
 	ucontext_t *context;
@@ -30,7 +30,7 @@ struct call {
 // Besides the result of a call, with an error as a negative number, a function may return one of these.
 enum {
 	RESTART = -5000,  // A signal handler runs, and the call is made again.
-	NOT_MINE = -5001, // The function does not know the file or option. Its caller tries another one.
+	NOT_MINE = -5001, // The function does not know the file or option. Its caller tries another function.
 };
 
 // The descriptors that a guest inherits from the host are moved out of the way of the program.

@@ -1,4 +1,5 @@
-// Turns. One task runs at a time. Where it would wait, it says until when, and sleeps until its next turn.
+// Turns. One task (a thread or process) runs at a time. Where it would wait, it publishes its deadline, and sleeps
+// until its next turn.
 #include "trap.h"
 
 #include <linux/futex.h>
@@ -27,7 +28,7 @@ void await_turn(void) {
 }
 
 // successor returns a thread of this process that gets the next turn without the host, or NULL. The host must know
-// which process runs, to see it exit. It also gets a turn now and then, so that other processes do not starve.
+// which process runs, to see it exit. The host also gets a turn now and then, so that other processes do not starve.
 static struct task *successor(void) {
 	enum { MAX_HANDOVERS = 64 };
 	static unsigned handovers;
@@ -89,13 +90,13 @@ void park(int64_t deadline, uint64_t object) {
 	}
 }
 
-// yield lets time pass, so that a loop ends that waits for another task: 1 µs at first, and at most 1 ms.
+// yield lets time pass, so that a loop that waits for another task ends: 1 µs at first, and at most 1 ms.
 void yield(void) {
 	unsigned doublings = yields_in_a_row++ / 16;
 	park(after(1000 << (doublings < 10 ? doublings : 10)), AWAITS_NOTHING);
 }
 
-// note_call makes a task yield that calls and calls without ever waiting.
+// note_call makes a task yield if it keeps making system calls without ever waiting.
 void note_call(long number) {
 	enum { MAX_CALLS_IN_TURN = 100000 };
 	if (number != SYS_sched_yield) yields_in_a_row = 0;

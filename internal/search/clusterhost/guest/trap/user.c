@@ -24,7 +24,7 @@ long put_ids(const long *places, int count) {
 	return 0;
 }
 
-// keep_ids succeeds if a call would change nothing.
+// keep_ids handles calls such as setuid. It succeeds only if the call would change no ID.
 long keep_ids(const long *ids, int count) {
 	for (int i = 0; i < count; i++)
 		if ((int)ids[i] != GUEST_USER && (int)ids[i] != -1) return -EPERM;

@@ -1,4 +1,4 @@
-// The files that describe the machine. A guest sees fixed ones, and does not find the others.
+// The files that describe the machine. A guest sees fixed versions of some of these files, and does not find the rest.
 #include "trap.h"
 
 #include <sys/mman.h>
@@ -35,7 +35,8 @@ static long open_text(const char *text, const char *end, int flags) {
 	return set_kind(fd, PLAIN);
 }
 
-// The descriptor of a random device is one of /dev/zero. It has a mark that follows it through execve: its signal.
+// The descriptor of a random device is really a descriptor of /dev/zero. It is marked by its signal number (F_SETSIG),
+// which follows it through execve.
 enum { RANDOM_MARK = SIGUSR1 };
 
 static long open_random(int flags) {

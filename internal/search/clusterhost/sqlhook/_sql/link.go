@@ -1,5 +1,6 @@
 // Added to package sql by windtunnel: the messages of package sqlite. The methods of a nil session or statement do
-// nothing. The simulation runs one goroutine at a time, and nothing here changes shared state across a point.
+// nothing. The simulation runs one goroutine at a time, and nothing here changes shared state across a scheduling
+// point.
 
 package sql
 
@@ -37,7 +38,7 @@ func seededTakeLink() *seededLink {
 	return l
 }
 
-// ask returns the reply to a message. A fault may have cut the link, which must not concern the service.
+// ask returns the reply to a message. A fault may have cut the link, which must not affect the service.
 func (l *seededLink) ask(fields ...string) byte {
 	var message []byte
 	for _, field := range append(fields, "", "", "", "", "")[:6] {
@@ -71,7 +72,7 @@ func seededIsCompared(file string) bool {
 type seededSession struct {
 	inBlock   bool
 	savepoint string      // the savepoint that has begun the transaction block
-	link      *seededLink // set while it has a block or a cursor
+	link      *seededLink // set while the session has a transaction block or a cursor
 }
 
 // seededStatement is a statement that was announced.
@@ -118,7 +119,7 @@ func (s *seededSession) announce(sql string, args []any, flag string) *seededSta
 		}
 		parameters.WriteString(named.Name + "=" + seededLiteral(arg) + "\x1f")
 	}
-	const maxSQL = 32 << 10 // The host reads less.
+	const maxSQL = 32 << 10 // The host reads less than this.
 	l.ask("Q", sql[:min(len(sql), maxSQL)], parameters.String(), flag)
 	return &seededStatement{session: s, link: l, sql: sql, began: time.Now()}
 }

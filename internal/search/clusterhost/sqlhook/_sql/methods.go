@@ -1,6 +1,6 @@
-// Added to package sql by windtunnel: the methods that run statements. Each announces its statement before it takes a
-// connection, and waits for the reply to its result after it has released that. So a pool of one connection does not
-// keep requests apart.
+// Added to package sql by windtunnel: the methods that run statements. Each method announces its statement before it
+// takes a connection, and waits for the reply to its result after it has released the connection. So a pool with one
+// connection does not serialize requests.
 
 package sql
 
@@ -19,7 +19,7 @@ type seededHandle struct {
 	isImpatient         bool // A connection has had no busy timeout.
 }
 
-// seededSession returns nil unless the DB has the file that is compared.
+// seededSession returns nil unless the DB uses the database file whose data the search compares.
 func (db *DB) seededSession() *seededSession {
 	if h := &db.seeded; !h.isKnown {
 		var number, timeout int
@@ -203,7 +203,7 @@ func (s *seededStatement) ended(tx *Tx, err error) error {
 	return err
 }
 
-// seededWords returns the first words of a statement in lower case, and empty ones after its end.
+// seededWords returns the first words of a statement in lower case, padded with empty strings.
 func seededWords(sql string) []string {
 	sql = strings.TrimSpace(sql)
 	for strings.HasPrefix(sql, "--") || strings.HasPrefix(sql, "/*") {
@@ -224,7 +224,7 @@ func seededIsWrite(sql string) bool {
 	return verb == "insert" || verb == "update" || verb == "delete" || verb == "replace"
 }
 
-// follow notes the transaction that statements have begun or ended. A driver does not tell.
+// follow tracks the transaction that statements have begun or ended, because a driver does not report it.
 func (s *seededSession) follow(sql string) {
 	for part := range strings.SplitSeq(sql, ";") {
 		switch w := seededWords(part); {
