@@ -99,7 +99,7 @@ var firstEntry = regexp.MustCompile(`(?m)^( +)[^ #\r\n]`)
 func Accept(file, reason string) (list, earlier string, _ error) {
 	folder := filepath.Dir(file)
 	list = filepath.Join(folder, acceptedFile)
-	// The lock is not beside the list, where it would stay and be committed.
+	// The lock file is in the temporary folder. Beside the list, it would be left behind and get committed.
 	lock := flock.New(filepath.Join(os.TempDir(), fmt.Sprintf("windtunnel-accept-%d.lock", os.Getuid())))
 	if err := lock.Lock(); err != nil {
 		return list, "", err
@@ -142,7 +142,7 @@ func withEntry(text []byte, entry string) []byte {
 
 var plainText = regexp.MustCompile(`^[A-Za-z][\w ,.+/()-]{5,}[\w.)]$`)
 
-// yamlText returns a string of YAML, with quotes unless it certainly needs none.
+// yamlText formats text as a YAML string. It adds quotes unless the text certainly needs none.
 func yamlText(text string) string {
 	if plainText.MatchString(text) {
 		return text

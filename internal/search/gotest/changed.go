@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// ChangedSince returns the packages whose tests may behave differently since a git commit, also by changes that are not
-// committed. When in doubt, it returns a package. flags are the build flags of go test. hasSetup says that a setup
-// command prepares the tests, which may run or read any file.
+// ChangedSince returns the packages whose tests may behave differently since a git commit, counting uncommitted changes
+// too. When in doubt, it includes a package. flags are the build flags of go test. hasSetup says that a setup command
+// prepares the tests, which may run or read any file.
 func ChangedSince(
 	ctx context.Context, o overlay.Overlay, folder, commit string, flags []string, hasSetup bool, packages []Package,
 ) ([]Package, error) {
@@ -84,7 +84,7 @@ func changedFiles(ctx context.Context, folder, commit string) (root string, file
 	return root, strings.FieldsFunc(tracked+fresh, func(c rune) bool { return c == 0 }), nil
 }
 
-// withStderr returns the error of a command with what it has printed.
+// withStderr adds to the error of a command what the command has printed on stderr.
 func withStderr(err error) error {
 	var failed *exec.ExitError
 	if errors.As(err, &failed) && len(failed.Stderr) > 0 {

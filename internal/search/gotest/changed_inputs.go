@@ -24,7 +24,8 @@ type listedPackage struct {
 	GoFiles, CgoFiles    []string
 	Imports, Deps        []string
 
-	// readSources sets these for a package in the repository. Paths are relative to its root.
+	// readSources sets the following fields for a package in the repository. Paths are relative to the repository's
+	// root.
 	folder string   // empty for a package outside the repository
 	files  []string // the source files, after symbolic links were followed
 	words  []string // the pathWords of its string literals

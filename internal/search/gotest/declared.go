@@ -11,8 +11,8 @@ import (
 // testName matches the functions that go test runs as tests, and TestMain.
 var testName = regexp.MustCompile(`^Test($|\P{Ll})`)
 
-// DeclaredTests returns the tests in the source of the package, as far as that can be parsed. It is for a package whose
-// binary cannot list them.
+// DeclaredTests returns the tests that the package's source declares, as far as the source can be parsed. Use it for a
+// package whose binary cannot list its tests.
 func (p Package) DeclaredTests() (names []string) {
 	for _, name := range p.testFiles {
 		path := p.Compiled(filepath.Join(p.Folder, name))

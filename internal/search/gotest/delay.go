@@ -11,9 +11,9 @@ import (
 )
 
 // A delay of a goroutine is recorded as a choice. The choice with the key "stall g123 17" delays goroutine 123 at its
-// point 17, and its answer is the kind of the delay. The choice "pick g123 0" is the goroutine's rank. A delay until a
-// timer fires has a separate key, "stall g123.deadline 17", because shrinking would otherwise replace it by a stall,
-// which has a smaller answer.
+// point 17, and its answer is the kind of the delay. The choice "pick g123 0" is the goroutine's scheduling rank. A
+// delay until a timer fires has a separate key, "stall g123.deadline 17", because shrinking would otherwise replace it
+// by a stall, which has a smaller answer.
 
 // deadlineSuffix follows the goroutine in the key of a delay until a timer fires.
 const deadlineSuffix = ".deadline"
@@ -58,7 +58,7 @@ func NeedsDeadline(choices explore.Choices) bool {
 	return hasDelay(choices, func(k overlay.Kind) bool { return k == overlay.Deadline })
 }
 
-// hasDelay reports whether choices delay a goroutine at a point, by a kind that matches.
+// hasDelay reports whether choices have a delay at a point whose kind satisfies matches.
 func hasDelay(choices explore.Choices, matches func(overlay.Kind) bool) bool {
 	for key, answer := range choices {
 		if d, ok := DelayOf(key, answer); ok && d.Point != 0 && matches(d.Kind) {

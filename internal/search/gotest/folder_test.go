@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestFailuresGoWhereTheGoCommandDoesNotLook(t *testing.T) {
+func TestFailureFolderMustBeIgnoredByTheGoCommand(t *testing.T) {
 	for _, folder := range []string{".failures", "./_failures/", "testdata/windtunnel", "a/.b"} {
 		require.NoError(t, CheckFailures(folder))
 	}

@@ -10,13 +10,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// primitives begin the names of the functions that are a part of an operation, and so are no place for a sleep. The
-// simulation replaces the sockets of package net.
+// primitives are the name prefixes of the functions that implement an operation, so that a sleep must not be inserted
+// into them. They include the sockets of package net, which the simulation replaces.
 var primitives = []string{
 	"runtime.", "sync.", "sync/", "internal/", "syscall.", "time.", "context.", "net.", "os.(*File).",
 }
 
-// LibrarySite is like CallSite for the innermost line of the standard library that plain Go has, too.
+// LibrarySite is like CallSite, but returns the innermost line of the standard library that also exists without the
+// overlay.
 func (p Package) LibrarySite(stack []overlay.Frame) (operation string, at overlay.Frame) {
 	for _, frame := range stack {
 		name, ok := Below(p.Library, frame.File)
@@ -35,7 +36,7 @@ func (p Package) LibrarySite(stack []overlay.Frame) (operation string, at overla
 	return "", overlay.Frame{}
 }
 
-// Site returns the CallSite of a stack or, if that has only the standard library, its LibrarySite.
+// Site returns the CallSite of a stack or, if the stack has only frames of the standard library, its LibrarySite.
 func (p Package) Site(stack []overlay.Frame) (operation string, at overlay.Frame) {
 	if operation, at = p.CallSite(stack); at.File != "" {
 		return operation, at

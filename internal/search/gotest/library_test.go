@@ -17,7 +17,7 @@ func TestAPatchedLineHasItsOriginalNumber(t *testing.T) {
 	}
 }
 
-func TestTheSiteInTheLibraryIsNoPartOfTheOperation(t *testing.T) {
+func TestLibrarySiteIsOutsideOfThePrimitive(t *testing.T) {
 	p := Package{Module: "/m", Library: "/go/src"}
 	stack := []overlay.Frame{
 		{Function: "os.seededBeforeWrite", File: "/go/src/os/windtunnel_paths.go"},

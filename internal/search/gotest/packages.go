@@ -49,7 +49,7 @@ type Package struct {
 	Main string
 	// Replaced has the files that an -overlay in GOFLAGS replaces, each with the file that is compiled instead.
 	Replaced map[string]string
-	patched  map[string]string // the same for the files of the standard library that the overlay replaces
+	patched  map[string]string // like Replaced, for the files of the standard library that the overlay replaces
 
 	// Failures is the folder of the package's failure files, relative to Folder. Empty means DefaultFailures.
 	Failures string
@@ -127,8 +127,8 @@ func (p Package) Target() (folder, pattern string) {
 	return p.Folder, "."
 }
 
-// WithPoints returns the overlay with the points of all files from which the tests of packages are built. The packages
-// were found in folder, and flags are the build flags. See overlay.Overlay.ForPackages.
+// WithPoints returns the overlay with scheduling points added to all files from which the tests of packages are built.
+// The packages were found in folder, and flags are the build flags. See overlay.Overlay.ForPackages.
 func WithPoints(
 	ctx context.Context, o overlay.Overlay, folder string, packages []Package, flags []string, scratch string,
 ) (overlay.Overlay, error) {
@@ -143,8 +143,9 @@ func WithPoints(
 	return o.ForPackages(ctx, folder, scratch, args...)
 }
 
-// PlainFiles returns a new map with the files that a build for plain runs replaces. In the portable search, these runs
-// need the guard of the overlay o, whose other changes have no effect in them.
+// PlainFiles returns a new map with the files that a build for plain runs replaces. In the portable search (macOS and
+// Windows), plain runs need the overlay o, because its guard keeps tests away from real servers. Its other changes have
+// no effect in plain runs.
 func (p Package) PlainFiles(o overlay.Overlay) (map[string]string, error) {
 	files := map[string]string{}
 	if portable.On {
@@ -158,8 +159,8 @@ func (p Package) PlainFiles(o overlay.Overlay) (map[string]string, error) {
 	return files, nil
 }
 
-// BinaryIn returns a path below a folder for the binary of the tests, which no other package has. Its last element is
-// the name that go test gives the binary: tests print it, and compare it.
+// BinaryIn returns a path below folder for the test binary. Each package gets a different path. The last element is the
+// name that go test gives the binary, because some tests print or compare that name.
 func (p Package) BinaryIn(folder string) string {
 	name := path.Base(p.Path)
 	if parent := path.Dir(p.Path); parent != "." && majorVersion.MatchString(name) {
@@ -174,7 +175,7 @@ func (p Package) BinaryIn(folder string) string {
 
 var majorVersion = regexp.MustCompile(`^v([2-9]|[1-9]\d+)$`)
 
-// Targets returns the test binaries of packages below a folder, as far as they can be cached.
+// Targets returns the test binaries of packages below a folder, for those packages whose binaries can be cached.
 func Targets(packages []Package, folder string) (targets []binaries.Target) {
 	for _, p := range packages {
 		if in, _ := p.Target(); p.Problem == "" && p.Module != "" {
@@ -184,8 +185,8 @@ func Targets(packages []Package, folder string) (targets []binaries.Target) {
 	return targets
 }
 
-// NoDebugInfo returns the flags with which the linker leaves out DWARF, as it does under go test without -c. There
-// are none if they would replace the -ldflags of GOFLAGS.
+// NoDebugInfo returns the flags with which the linker leaves out DWARF, as it does under go test without -c. It returns
+// no flags if they would replace the -ldflags of GOFLAGS.
 func NoDebugInfo(t overlay.Toolchain) []string {
 	if gotool.Defaults(t.Flags).Value("ldflags") != "" {
 		return nil
@@ -193,8 +194,8 @@ func NoDebugInfo(t overlay.Toolchain) []string {
 	return []string{"-ldflags=-w"}
 }
 
-// Build compiles the tests into a folder, unless a batch has restored their binary. If they do not build, Problem says
-// why. The error means that ctx has ended.
+// Build compiles the tests into a folder, unless their binary was restored from the cache of binaries. If the tests do
+// not build, Problem says why. The error means that ctx has ended.
 func (p *Package) Build(
 	ctx context.Context, o overlay.Overlay, folder string, flags []string, batch *binaries.Batch,
 ) error {

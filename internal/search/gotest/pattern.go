@@ -56,7 +56,8 @@ func CheckPattern(pattern string) error {
 	return nil
 }
 
-// CheckArgs returns an error if arguments for a test binary have a flag of package testing, which the search sets.
+// CheckArgs returns an error if the arguments for a test binary include a flag of package testing. The search sets
+// those flags itself.
 func CheckArgs(args []string) error {
 	for _, arg := range args {
 		if name, isFlag := strings.CutPrefix(strings.TrimLeft(arg, "-"), "test."); isFlag && arg[0] == '-' {
@@ -66,8 +67,8 @@ func CheckArgs(args []string) error {
 	return nil
 }
 
-// below returns the pattern for the subtests of a test: all of them if it is empty. It is not ok if the test is not
-// selected.
+// below returns the pattern for the subtests of a test. An empty pattern selects all subtests. ok is false if the test
+// is not selected.
 func (s selection) below(test string) (pattern string, ok bool) {
 	var patterns []string
 	for _, levels := range s {
@@ -134,8 +135,8 @@ func Exactly(names ...string) string {
 	return "^(" + strings.Join(quoted, "|") + ")$"
 }
 
-// NameOf returns a test whose subtests are selected by Exactly as go test prints it: "TestX/a.b" for `TestX/^a\.b$`.
-// Other patterns stay as they are.
+// NameOf converts a name whose subtest pattern was made by Exactly to the name that go test prints: "TestX/a.b" for
+// `TestX/^a\.b$`. Other patterns stay as they are.
 func NameOf(test string) string {
 	levels := strings.Split(test, "/")
 	unquote := strings.NewReplacer(`\\`, `\`, `\`, "")
@@ -147,9 +148,9 @@ func NameOf(test string) string {
 	return strings.Join(levels, "/")
 }
 
-// Select returns the top-level tests that match a pattern of go test -run, each with what selects its subtests:
-// "TestX/a|b" for "TestX/a|TestX/b". A name that both a package and its external test package declare is returned
-// once, because no pattern runs only one of the two.
+// Select returns the top-level tests that match a pattern of go test -run, each with the pattern for its subtests:
+// "TestX/a|b" for "TestX/a|TestX/b". A name that both a package and its external test package declare is returned once,
+// because no pattern runs only one of the two.
 func Select(pattern string, tests []string) (names []string) {
 	selected, seen := parseSelection(pattern), map[string]bool{}
 	for _, name := range tests {

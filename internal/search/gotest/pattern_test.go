@@ -33,7 +33,7 @@ func TestInvalidPatternsAreRefused(t *testing.T) {
 	require.ErrorContains(t, CheckPattern("TestA/(b"), "missing closing )")
 }
 
-func TestPatternOfSubtestsIsThatOfTheUser(t *testing.T) {
+func TestSubtestPatternStaysAsTheUserWroteIt(t *testing.T) {
 	require.Equal(t, "^TestX$", PatternOf("TestX"))
 	require.Equal(t, "^TestX$/load", PatternOf("TestX/load"),
 		"go test -run TestX/load runs TestX/load_twice, too")

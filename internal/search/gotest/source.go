@@ -112,7 +112,7 @@ func (s Source) line(file string, number int) string {
 	return strings.TrimSpace(lines[number-1])
 }
 
-// returns reports whether a function ends at a line, and calls there what it has deferred.
+// returns reports whether a function ends at a line, so that its deferred calls run there.
 func (s Source) returns(file string, number int) bool {
 	line := s.line(file, number)
 	return line == "}" || line == "return" || strings.HasPrefix(line, "return ") && !strings.Contains(line, "(")

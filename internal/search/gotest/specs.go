@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// The specs of Ginkgo are unknown to package testing. They get the names that they would have as subtests, and the
+// The specs of Ginkgo are unknown to package testing. Here they get the names that they would have as subtests, and the
 // patterns for these names become flags of Ginkgo.
 
 func isGinkgo(importPath string) bool {
@@ -29,7 +29,7 @@ func SpecName(text string) string {
 func SpecFlags(flag, pattern, test string) (flags []string) {
 	below, _ := parseSelection(pattern).below(test)
 	for _, levels := range parseSelection(below) {
-		// Ginkgo matches the description of the suite, a space, and the text.
+		// Ginkgo matches the expression against the suite's description, a space, and the spec's text.
 		expression := strings.ReplaceAll(strings.Join(levels, "_"), "_", ".")
 		if rest, ok := strings.CutPrefix(expression, "^"); ok {
 			expression = " " + rest
@@ -46,8 +46,8 @@ var (
 	specsRun      = regexp.MustCompile(`Ran (\d+) of \d+ Specs in `)
 )
 
-// CountSpecs returns how many specs the output of a test says were selected, and how many were not skipped. It is
-// not ok if the test is no suite of Ginkgo.
+// CountSpecs returns how many specs the output of a test says were selected, and how many were not skipped. It is not
+// ok if the test is not a Ginkgo suite.
 func CountSpecs(output []byte) (selected, completed int, ok bool) {
 	count := func(in *regexp.Regexp) (n int) {
 		if found := in.FindSubmatch(output); found != nil {

@@ -47,7 +47,7 @@ func InWorkspace(folder string, modules, patterns []string) []string {
 	return all
 }
 
-// ModuleOf returns the innermost of the modules that has a folder, or the folder itself if none has.
+// ModuleOf returns the innermost of the modules that contains a folder, or the folder itself if none does.
 func ModuleOf(folder string, modules []string) string {
 	found := ""
 	for _, module := range modules {

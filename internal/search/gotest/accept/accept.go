@@ -1,4 +1,4 @@
-// Package accept adds failures to the lists of accepted ones, and knows which failures the last search has had.
+// Package accept adds failures to the lists of accepted failures, and remembers which failures the last search found.
 //
 // A search reads the list in the failure folder of each package, so that folder is the Home of a failure, wherever its
 // file was written. The last search is remembered per user and machine. A Replayer first finds out which files still
@@ -34,7 +34,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Search has the failures of a search that were not accepted. The user's cache has the last Search of each module.
+// Search has the failures of a search that were not accepted. The user's cache stores the last Search of each module.
 type Search struct {
 	Format   int      `json:"format"`
 	Failures string   `json:"failures,omitempty"` // see gotest.Package.Failures
@@ -57,7 +57,8 @@ func lastPath() (string, error) {
 	return filepath.Join(cache, "last", fmt.Sprintf("%016x.json", choice.HashString(0, module))), err
 }
 
-// Remember stores the findings of a search as the last. failures is its gotest.Package.Failures.
+// Remember stores the findings of a search as the last Search of the module. failures is the value of
+// gotest.Package.Failures in that search.
 func Remember(failures string, flags Flags, r search.Result) error {
 	last := Search{Format: format, Failures: failures, Flags: flags, Unwritten: r.Unwritten}
 	last.Samples = map[string]verdict.Samples{}
@@ -99,8 +100,9 @@ func Last() (last Search, _ error) {
 	return last, nil
 }
 
-// Home returns the folder in which a search looks whether a failure is accepted. That is the folder of its file, unless
-// the file lies in the folder of a search or outside of its package. failures is a gotest.Package.Failures.
+// Home returns the folder in which a search checks whether a failure is accepted. Usually that is the folder of the
+// failure's file. If the file is in the output folder of a search, or outside its package, it is the package's failure
+// folder. failures is the value of gotest.Package.Failures.
 func Home(ctx context.Context, kept findings.Kept, failures string) (string, error) {
 	folder, err := filepath.Abs(filepath.Dir(kept.Path))
 	path, _, _ := search.TestOf(kept.File.Scenario)
@@ -154,7 +156,8 @@ func Add(kept findings.Kept, samples verdict.Samples, home, reason string) (list
 	return list, "", outfile.Write(path, text)
 }
 
-// OfTest returns the failures that a folder accepts for the test of a scenario, or for one of its neighbors.
+// OfTest returns the failures that a folder accepts for the test of a scenario, or for another test that runs in the
+// same process.
 func OfTest(folder, scenario string) (failures []explore.File, _ error) {
 	accepted, err := gotest.ReadAccepted(folder)
 	own := testsOf(scenario)

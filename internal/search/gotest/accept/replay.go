@@ -35,8 +35,8 @@ func Of(files []string) Search {
 	return Search{Files: files, Flags: last.Flags, Samples: last.Samples}
 }
 
-// A Replayer finds out which files still have their failures. Files that need the same build share it. Close it after
-// use.
+// A Replayer finds out which failure files still reproduce their failures. Files that need the same build share it.
+// Close it after use.
 type Replayer struct {
 	Config search.Config // has the flags and the output of the replays
 

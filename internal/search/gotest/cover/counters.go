@@ -50,7 +50,8 @@ func (c *Counters) Add(covered []byte) {
 	}
 }
 
-// reachable returns the files of the packages that are searched or have run, and of all packages that they import.
+// reachable returns the files of the packages that are searched or have run, and the files of all packages that those
+// import.
 func (c *Counters) reachable() []file {
 	byPath, linked := map[string]pkg{}, map[string]bool{}
 	for _, p := range c.packages {
@@ -142,7 +143,7 @@ func (c *Counters) Summary() Summary {
 	return s
 }
 
-// maxPrinted is the number of functions of each list that the text of a summary has.
+// maxPrinted is the number of functions that Summary.String prints for each list.
 const maxPrinted = 15
 
 // String describes the summary in several lines.

@@ -33,7 +33,8 @@ type function struct {
 	errorPaths []branch
 }
 
-// functionsOf returns the functions of a file that have statements. Function literals are part of those around them.
+// functionsOf returns the functions of a file that have statements. A function literal counts as part of the function
+// around it.
 func functionsOf(positions *token.FileSet, syntax *ast.File, blocks []block) []function {
 	at := func(pos token.Pos) position {
 		p := positions.Position(pos)

@@ -46,8 +46,8 @@ type instrumenter struct {
 }
 
 // Instrument returns an overlay in which the modules of some packages have counters, except in their tests. tags are
-// build tags. The files are written to scratch, and needed as long as the overlay is. Add points afterwards, because
-// they move the columns.
+// build tags. The files are written to scratch, and must exist as long as the overlay is used. Add scheduling points to
+// the overlay only afterwards, because inserting them shifts the columns of the source.
 func Instrument(
 	ctx context.Context, o overlay.Overlay, tested []Tested, tags, scratch string,
 ) (overlay.Overlay, *Counters, error) {
@@ -84,8 +84,8 @@ func Instrument(
 	return o, in.counters, err
 }
 
-// listPackages returns the packages of a module. The pattern leaves out those in linked or hidden folders, so it also
-// follows the imports.
+// listPackages returns the packages of a module. A pattern with "..." misses packages in symlinked or hidden folders,
+// so listPackages also follows the imports.
 func listPackages(ctx context.Context, o overlay.Overlay, module, tags string) ([]listed, error) {
 	const fields = "-json=ImportPath,Dir,Module,GoFiles,CgoFiles,Imports,TestImports,XTestImports"
 	args := slices.Concat([]string{"list", "-e", "-deps", fields}, gotool.Build{Tags: tags}.Flags(), []string{"./..."})
@@ -113,7 +113,7 @@ func (in instrumenter) addPackage(p listed, module string, searched bool) error 
 	return nil
 }
 
-// addFile replaces a file by one with counters.
+// addFile replaces a file by a copy with counters.
 func (in instrumenter) addFile(path string) (file, error) {
 	f := file{first: len(in.counters.ran)}
 	source := cmp.Or(in.replace[path], path)
@@ -158,8 +158,8 @@ func (in instrumenter) runTool(path string) ([]byte, error) {
 	return gotool.Output(exec.CommandContext(in.ctx, in.tool, "-mode=set", "-var="+variable, path))
 }
 
-// What the cover tool adds: a line directive, a statement in each block, and a declaration with their positions and
-// numbers of statements.
+// These patterns match what the cover tool adds: a line directive, a statement in each block, and a declaration with
+// the position and the number of statements of each block.
 var (
 	counter     = regexp.MustCompile(variable + `\.Count\[(\d+)\] = 1`)
 	declaration = []byte("\nvar " + variable + " = struct {")

@@ -10,7 +10,8 @@ import (
 	gocover "golang.org/x/tools/cover"
 )
 
-// ReadProfile returns the counters of a profile that the go command has written for the module with a path and folder.
+// ReadProfile returns the counters of the coverage profile name, which the go command has written. module is the path
+// of the profiled module, and folder is its root.
 func ReadProfile(name, module, folder string) (*Counters, error) {
 	profiles, err := gocover.ParseProfiles(name)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// Watch returns an overlay with a counter for each of some lines, which may be those of tests. The files are written to
-// scratch, and needed as long as the overlay is.
+// Watch returns an overlay with a counter for each of the given lines, which may be in test files. The instrumented
+// files are written to scratch, and must exist as long as the overlay is used.
 func Watch(o overlay.Overlay, lines []probe.Line, scratch string) (overlay.Overlay, *Counters, error) {
 	replace, err := gotool.ReadOverlay(o.File, ".")
 	if err != nil {

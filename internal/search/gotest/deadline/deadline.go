@@ -2,8 +2,8 @@
 //
 // Such a delay makes an operation time out, and most tests do not expect that: they fail a check, their watchdog
 // panics, or they wait for a reply that is never sent. None of this is a bug. A failure counts only if the test
-// tolerates the timeout as such, and fails because it comes between two particular steps. [Judge] decides that from the
-// run, or asks for a control run in which the same timer fires before the goroutine's first step.
+// tolerates the timeout itself, and fails only because the timeout comes between two particular steps. [Judge] decides
+// that from the run, or asks for a control run in which the same timer fires before the goroutine's first step.
 //
 // All functions here are pure.
 package deadline
@@ -20,7 +20,7 @@ type Class int
 
 // The classes of failures.
 const (
-	// WrongResult is a failed check or a broken assertion, and whatever follows one in the same run.
+	// WrongResult is a failed check or a broken assertion. It also covers any failure that follows in the same run.
 	WrongResult Class = iota
 	// LostSlot is a failed check in a run for which [LosesSlot] is true.
 	LostSlot
@@ -53,7 +53,7 @@ func Judge(f Failure, r overlay.Result) Ruling {
 	switch {
 	case f.Class == WrongResult:
 		return Dismiss
-	case f.Class == LostSlot, f.Class == Hang: // Both are noticed at a line of the test, wherever their cause is.
+	case f.Class == LostSlot, f.Class == Hang: // Both are reported at a line of the test, wherever their cause is.
 		return NeedsControl
 	case f.InTestCode:
 		return Dismiss
@@ -76,8 +76,8 @@ func Taken(r overlay.Result) bool { return slices.ContainsFunc(r.Delays, isDeadl
 
 func isDeadline(d overlay.Taken) bool { return d.Point != 0 && d.Kind == overlay.Deadline }
 
-// split returns the visit at which the delay has begun, and the visits before and after it. It is not ok if that visit
-// was not recorded.
+// split returns the visit (the recorded pass through a point) at which the delay began, and the visits before and after
+// it. ok is false if that visit was not recorded.
 func split(visits []shm.Visit) (before []shm.Visit, hold shm.Visit, after []shm.Visit, ok bool) {
 	at := slices.IndexFunc(visits, func(v shm.Visit) bool { return v.Access == shm.Holds })
 	if at < 0 {

@@ -13,7 +13,7 @@ import (
 // the same line do return theirs.
 func LosesSlot(r overlay.Result) bool {
 	before, hold, after, ok := split(r.Visits)
-	if !ok || len(r.Visits) == shm.MaxVisits { // The end of the run is not known.
+	if !ok || len(r.Visits) == shm.MaxVisits { // The record of visits is incomplete.
 		return false
 	}
 	latest := map[uint64]shm.Visit{} // the goroutine's latest use of each channel

@@ -16,7 +16,8 @@ import (
 type Messages struct {
 	Accepted string         `json:"accepted"` // the message of the failure file
 	Counts   []MessageCount `json:"counts"`   // the most frequent first
-	// OnlyFirstLines reports that the file is of a version that has not compared whole messages.
+	// OnlyFirstLines reports that the failure file was written by a version that compared only the first lines of
+	// messages.
 	OnlyFirstLines bool `json:"only_first_lines,omitempty"`
 }
 
@@ -47,8 +48,8 @@ func (t *MessageTally) Add(message string) {
 	}
 }
 
-// Messages returns the counts for a finding whose file has the message accepted. It returns nil if the finding and all
-// of its runs have that message.
+// Messages returns the counts for a finding. accepted is the message in the finding's failure file. Messages returns
+// nil if the finding and all of its runs have that message.
 func (t *MessageTally) Messages(f Finding, accepted string) *Messages {
 	if f.Times == 0 || t.times[accepted] >= f.Times && MessageOf(f.Module, f.Failure) == accepted {
 		return nil

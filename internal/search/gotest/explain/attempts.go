@@ -26,7 +26,7 @@ func (a attempt) environment() []string {
 	return env
 }
 
-// sleepsFor returns for how long the pauses can sleep in all.
+// sleepsFor returns the longest total time that the pauses can sleep.
 func (a attempt) sleepsFor() (sum time.Duration) {
 	for _, p := range a.pauses {
 		_, times := p.passes()
@@ -102,7 +102,8 @@ func confirm(pauses []pause, try func(a attempt, runs int) Confirmation) Confirm
 	return try(best, nativeRuns)
 }
 
-// fewestTurns removes pauses from a selection with which the test fails, as long as it still does.
+// fewestTurns shrinks the set needed, which selects the pauses with which the test fails. It removes pauses as long as
+// the test still fails.
 func fewestTurns(needed map[int]bool, fails func(selected map[int]bool) bool) map[int]bool {
 	all := slices.Sorted(maps.Keys(needed))
 	for size := (len(all) + 1) / 2; size > 0; size /= 2 {
@@ -119,7 +120,7 @@ func fewestTurns(needed map[int]bool, fails func(selected map[int]bool) bool) ma
 	return needed
 }
 
-// sleeping returns the places of pauses that take time, each once.
+// sleeping returns the places of the pauses that have a sleep, without duplicates.
 func sleeping(pauses []pause) []Slept {
 	var places []Slept
 	for _, p := range pauses {

@@ -51,7 +51,8 @@ func (b *block) add(tone screen.Tone, text string) {
 	}
 }
 
-// part adds what a part of the long form writes. If that has more than limit lines, it leaves out the middle.
+// part adds the text that write produces, which is a part of the long form. If the text has more than limit lines, part
+// leaves out the middle.
 func (b *block) part(limit int, write func(*strings.Builder)) {
 	var text strings.Builder
 	write(&text)
@@ -104,7 +105,7 @@ func (f Finding) briefAccepted(b *block) {
 	}
 }
 
-// short returns the name of a function or goroutine for a line of the finding.
+// short abbreviates the name of a function or goroutine for the finding's report.
 func (f Finding) short(name string) string {
 	return cmp.Or(strings.TrimSpace(narrative.ShortName(name, f.Test)), "a goroutine")
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // briefGroup adds the message and the cause of a finding of windtunnel races. A service often has several findings, and
-// the page of each has all its statements, so the block keeps only the requests, the cells and the racing statements.
+// the HTML page of each finding has all its statements. So the block keeps only the requests, the table cells that
+// differ, and the racing statements.
 func (f Finding) briefGroup(b *block) {
 	const maxLines, maxRacing = 7, 4
 	b.part(maxLines, func(w *strings.Builder) {

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 )
 
-func TestABlockOfAGroupSaysEachThingOnce(t *testing.T) {
+func TestShortReportOfARequestGroupRepeatsNothing(t *testing.T) {
 	f := Finding{
 		Title: `"pay" twice`, Key: "pay,pay", Curl: "pay.sh", Statements: &narrative.Statements{Total: 30},
 		Message: "n is 1, but 2 in the order 1, 2\nn is 1, but 2 in the order 2, 1\nm is 1, but 3 in the order 2, 1",

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 )
 
-// BriefMessage returns the failure's message without the parts that the block repeats, or that only -v shows.
+// BriefMessage returns the failure's message without the parts that the short report shows elsewhere, or that only -v
+// shows.
 func (f Finding) BriefMessage() string {
 	if f.Kind == Race || f.Kind == TestRace {
 		if accesses := f.accessLines(); accesses != "" {
@@ -46,7 +47,8 @@ var (
 	// testifyLabel matches the label of a part of testify's messages. The parts "Test" and "Error Trace" only repeat
 	// the report's heading and key.
 	testifyLabel = regexp.MustCompile(`^\s*(Error Trace|Error|Test|Messages): *\t`)
-	// ofTesting matches the verdict of package testing, in a message that is the end of a test's output.
+	// ofTesting matches the FAIL lines of package testing. A message has them if it was taken from the end of a test's
+	// output.
 	ofTesting = regexp.MustCompile(`^\s*--- FAIL: |^FAIL$`)
 	// raceAccess matches an access in a report of the race detector, with its stack.
 	raceAccess = regexp.MustCompile(`(?m)^((?:Previous )?(?i:(?:atomic )?(?:read|write))) at \S+ by .*\n((?: .*\n?)+)`)
@@ -57,7 +59,7 @@ var (
 )
 
 // accessLines returns a line for each access of a data race, with the innermost function of the module. It is empty if
-// the message is no report of the race detector.
+// the message is not a report of the race detector.
 func (f Finding) accessLines() string {
 	var lines []string
 	for _, access := range raceAccess.FindAllStringSubmatch(f.Message, 2) {

@@ -24,7 +24,7 @@ func TestOnlyAShrunkFailureNamesATimerOfTheTest(t *testing.T) {
 	}
 }
 
-func TestBlocksComeByTheirSeverityAndOneForEachCause(t *testing.T) {
+func TestReportHasOneBlockPerCauseInOrderOfSeverity(t *testing.T) {
 	at := func(test string, kind Kind, line int, remark string) Finding {
 		delay := narrative.Delay{Place: gotest.Place{File: "q.go", Line: line}, Function: "Put"}
 		return Finding{Test: test, Kind: kind, Key: "panic at q.go:3", Delays: []narrative.Delay{delay}, Remark: remark}
@@ -41,7 +41,7 @@ func TestBlocksComeByTheirSeverityAndOneForEachCause(t *testing.T) {
 	require.Equal(t, []string{"Crash2", "Other1", "Slow1", "Accepted1"}, names)
 }
 
-func TestABlockFitsAScreenWhateverItsTextsAre(t *testing.T) {
+func TestShortReportFitsAScreenDespiteLongTexts(t *testing.T) {
 	long := strings.Repeat("lengthy ", 60)
 	f := Finding{Package: "p", Test: "TestA", Key: "q_test.go:1", Message: strings.Repeat(long+"\n", 40), Replay: "r"}
 	for i := range 7 {
@@ -88,7 +88,7 @@ repeat it: go test`
 		Finding{Kind: WrongResult, Message: testify}.BriefMessage())
 }
 
-func TestABlockHasTheLengthOfADelayOnlyIfATimeoutMayEnd(t *testing.T) {
+func TestShortReportShowsDelayLengthOnlyIfATimeoutMayExpire(t *testing.T) {
 	f := Finding{Kind: Crash, Delays: []narrative.Delay{{Goroutine: "worker", Timers: true, Stall: time.Second}}}
 	require.NotContains(t, screen.Text(f.Brief(screen.MaxWidth)), "1s")
 	f.Delays[0].Deadline = true

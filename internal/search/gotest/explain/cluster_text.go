@@ -36,7 +36,8 @@ func (f Finding) machines(b *strings.Builder) {
 // maxThreadDelays is how many delays of the threads of one node a report lists. A run that is not shrunk has dozens.
 const maxThreadDelays = 4
 
-// summarizeThreadDelays replaces the delays of each node that has many by one fault, in the place of the first.
+// summarizeThreadDelays replaces the thread delays of each node that has many by a single summary fault, at the
+// position of the node's first delay.
 func summarizeThreadDelays(faults []narrative.MachineFault) (summary []narrative.MachineFault) {
 	byNode := map[string][]int{}
 	for i, fault := range faults {
@@ -65,7 +66,7 @@ func withLine(text string, p gotest.Place) string {
 	return strings.TrimSpace(fmt.Sprintf("%s %s  %s", text, p, p.Text))
 }
 
-// maxLost is how many lost changes a report has of each power cut. One file has at most three of them.
+// maxLost is how many lost disk changes a report lists for each power cut. It lists at most three for each file.
 const maxLost = 24
 
 // logs lists what the nodes have printed last.

@@ -22,8 +22,9 @@ const (
 	remedyFor   = 4 * time.Second
 )
 
-// Describe repeats a failing run, and describes its race by the difference from a passing run. That is the same run
-// without its delays or, if it has none, the run with one delay that makes it pass.
+// Describe repeats a failing run, and describes its race by the difference from a passing run. The passing run is the
+// same run without its delays. If the failing run has no delays, it is the same run with one added delay that makes the
+// test pass.
 func Describe(
 	ctx context.Context, t run.Test, cause *explore.Failure, choices explore.Choices,
 ) (narrative.Narrative, error) {
@@ -70,8 +71,8 @@ func withDelay(choices explore.Choices, d overlay.Delay) explore.Choices {
 	return more
 }
 
-// findRemedy adds one delay to a failing run without any, and returns a run that passes with it. If several subtests
-// fail, each may need its own delay, so it is enough that the first of them passes.
+// findRemedy looks for one delay that makes a failing run without delays pass, and returns the passing run. If several
+// subtests fail, each may need its own delay, so it is enough that the first of them passes.
 func findRemedy(
 	ctx context.Context, t run.Test, a narrative.Narrative, choices explore.Choices,
 ) (_ run.Result, ok bool) {

@@ -37,7 +37,7 @@ type Slept struct {
 	LastPass  int `json:"last_pass"`
 }
 
-// String returns the place, and the passes that sleep unless they are the first ones.
+// String returns the place, and which passes through the line sleep. It omits the passes if they begin with the first.
 func (s Slept) String() string {
 	switch {
 	case s.FirstPass == s.LastPass:
@@ -105,8 +105,8 @@ const (
 	nativeTries = 4
 	// nativeTimeout is the time for one run, in addition to its waits and sleeps.
 	nativeTimeout = 5 * time.Second
-	// The attempts get a third of the failure's time, within these bounds, and the final runs half of that.
-	// A run that has begun is finished.
+	// The attempts get a third of the time budget for the failure, within these bounds. The final runs get half as much
+	// as the attempts. A run that has begun is finished.
 	minAttemptsFor = 2 * time.Second
 	maxAttemptsFor = 10 * time.Second
 	// maxWait is the longest time that a failing run may wait. It allows for a test's usual timeout of 30 s.
@@ -118,8 +118,8 @@ const (
 var errNoPlace = errors.New("a goroutine is delayed where no sleep can be inserted")
 
 // Confirm inserts the delays of a failing run into a copy of the source as sleeps, and runs the test without the seeded
-// scheduler. It returns an error if a delay has no place in the source, if that does not compile, or if this system
-// cannot keep the test away from real servers.
+// scheduler. It returns an error if a delay has no place in the source, if the changed source does not compile, or if
+// this system cannot keep the test away from real servers.
 func (x Explainer) Confirm(
 	ctx context.Context, t run.Test, a narrative.Narrative, cause *explore.Failure,
 ) (Confirmation, error) {
@@ -182,7 +182,7 @@ type plainRunner struct {
 	fails func(attempt) bool // runs the test once
 	limit time.Duration      // the time for all attempts
 	until time.Time          // No attempt begins later, except for the final runs.
-	first *Confirmation      // the result of the first attempt, if that has used up the time by itself
+	first *Confirmation      // the result of the first attempt, if that attempt alone has used up the time
 	tried int
 }
 

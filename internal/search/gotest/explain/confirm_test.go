@@ -154,7 +154,7 @@ func TestFailuresThatAreNotReducedAreNotTriedNatively(t *testing.T) {
 }
 
 // A reader was delayed at one line. In the failing run it had begun before the writer, and it removed what the writer
-// had stored: in plain Go, both need a sleep.
+// had stored: in plain Go, both goroutines need a sleep.
 func TestPausesImposeTheOrderOfTheFailingRun(t *testing.T) {
 	module := t.TempDir()
 	file := filepath.Join(module, "cache.go")
@@ -190,7 +190,7 @@ func TestSleepsSurroundThePassOfTheDelay(t *testing.T) {
 	}
 }
 
-func TestOtherAttemptsFollowOneThatPasses(t *testing.T) {
+func TestMoreAttemptsAreTriedAfterAnAttemptPasses(t *testing.T) {
 	delay := pause{place: gotest.Place{File: "a.go", Line: 1}, length: nativeSleep}
 	rival := pause{place: gotest.Place{File: "a.go", Line: 2}, rival: true}
 	for want, c := range map[string]struct {

@@ -22,7 +22,7 @@ type Explainer struct {
 	// Share is the time budget for one failure. A small budget shortens the confirmation, within bounds. Zero means no
 	// budget.
 	Share time.Duration
-	// Overtime lets shrinking exceed its time until it has had MinShrinkRuns.
+	// Overtime lets shrinking exceed its time limit until it has made MinShrinkRuns runs.
 	Overtime bool
 	// Progress is called with every smaller failure. It may be nil.
 	Progress func(explore.Progress)
@@ -32,7 +32,7 @@ type Explainer struct {
 	PlainSource func(run.Test, plaintest.Finding) (plaintest.Source, error)
 }
 
-// MinShrinkRuns is explore.Shrinking.MinRuns for a test, each of whose runs is a process.
+// MinShrinkRuns is the value of explore.Shrinking.MinRuns for a Go test, where each run is a process.
 const MinShrinkRuns = 100
 
 // Explanation is a failure that was reduced.
@@ -49,16 +49,16 @@ type Explanation struct {
 	Overtime  time.Duration // how far shrinking has exceeded its time to get MinShrinkRuns runs
 }
 
-// maxExplained is how many failing runs of a cause are reduced until one has a clear explanation.
+// maxExplained is how many failing runs with one cause are reduced, at most, in search of a clear explanation.
 const maxExplained = 3
 
 // endlessSteps replaces run.SpareSteps while the failure of a test that does not end is reduced. A run then takes a
 // fraction of the time, but still outlasts several delays beside loops that poll.
 const endlessSteps = 200_000
 
-// Explain reduces several runs with the same failure within a time, one after the other, and returns the clearest
-// explanation: which delays a run has, and which of them can be removed, depends on its seed. The first run was
-// recorded, the others not yet. An error concerns the first run.
+// Explain reduces several runs with the same failure, one after the other and within a time limit, and returns the
+// clearest explanation. Several runs help because the seed decides which delays a run has, and which of them can be
+// removed. Only the first run has been recorded so far, and only an error with that run is returned.
 func (x Explainer) Explain(
 	ctx context.Context, t run.Test, first explore.Found, others []run.Planned, limit time.Duration,
 ) (Explanation, error) {

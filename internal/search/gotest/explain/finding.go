@@ -55,11 +55,12 @@ type Finding struct {
 	PassesWith []narrative.Delay `json:"passes_with,omitempty"`
 	// PassingSubtest is set if PassesWith makes only this subtest pass, while others still fail.
 	PassingSubtest string `json:"passing_subtest,omitempty"`
-	// Group is the same positive number for the findings of a search that need a delay at the same lines.
+	// Group is a positive number that is shared by the findings of a search that need a delay at the same lines.
 	Group int `json:"group,omitempty"`
-	// Cause is the same positive number for the findings that a report shows as one block.
+	// Cause identifies a block of the report: findings that are shown as one block have the same positive number.
 	Cause int `json:"cause,omitempty"`
-	// Machines has what has to go wrong on the nodes of a cluster, and Disks the folder with their disks after that.
+	// Machines has the faults that the failure needs on the nodes of a cluster. Disks is the folder with the nodes'
+	// disks after these faults.
 	Machines []narrative.MachineFault `json:"machines,omitempty"`
 	Disks    string                   `json:"disks,omitempty"`
 	// Statements has the statements that the cluster's databases received; nil if there are no databases.
@@ -72,7 +73,7 @@ type Finding struct {
 	// Native is the result of plain go test. It is nil if plain go test was not tried, and NotTried then says why.
 	Native   *Confirmation `json:"native,omitempty"`
 	NotTried string        `json:"not_tried,omitempty"`
-	// Loop is set if the plain run or the loop of --flaky has had the failure.
+	// Loop is set if the failure occurred without the simulation: in the plain run, or in the loop of --flaky.
 	Loop *Looped `json:"loop,omitempty"`
 	// Plain is the failing program of ops.Check, written as a plain Go test. If it is nil, NotWritten says why.
 	Plain      *PlainTest `json:"plain,omitempty"`
@@ -82,9 +83,9 @@ type Finding struct {
 	Page       string     `json:"page,omitempty"`   // the HTML page of the failure
 	// Variables has the environment variables that stand for secrets in File and in Curl.
 	Variables []string `json:"variables,omitempty"`
-	// Secrets has the values that the finding hides. What is added to it must hide them, too.
+	// Secrets has the values that are redacted in the finding. Any text that is added later must redact them, too.
 	Secrets *redact.Secrets `json:"-"`
-	// Posted, if it is set, replaces Message in the reports that are made to be posted. It has no bodies.
+	// Posted, if it is set, replaces Message in the reports that CI publishes; see AsPosted. It has no HTTP bodies.
 	Posted string `json:"-"`
 
 	Anomaly      narrative.Anomaly `json:"operations,omitempty"`
@@ -98,14 +99,15 @@ type Finding struct {
 	// Remark says why the failure could not be reduced, or what else a reader must know.
 	Remark string `json:"remark,omitempty"`
 
-	// Failure is the failure as a run has reported it, which has its verdict.Identity. A suite may reword Message.
+	// Failure is the failure as a run has reported it. Its verdict.Identity is derived from this field, because a suite
+	// may reword Message.
 	Failure  *explore.Failure `json:"-"`
 	Unplaced verdict.Identity `json:"-"` // identifies Failure across commits
 	// Operations has what the program of ops.Check calls concurrently after it was shrunk.
 	Operations verdict.Operations `json:"-"`
 	// FailedIn is the subtest that has failed, whether or not it has had a search of its own.
 	FailedIn string `json:"failed_in,omitempty"`
-	// OnlyInSearch says that the search has had a Known failure, but the replay of its file has not.
+	// OnlyInSearch says that a Known failure occurred in the search, but not in the replay of its file.
 	OnlyInSearch bool `json:"-"`
 
 	hasNodes bool
@@ -121,8 +123,8 @@ func (f Finding) Counts() bool { return f.Accepted == "" && f.Note == "" }
 // HasCluster reports whether the test has nodes or simulated servers.
 func (f Finding) HasCluster() bool { return f.hasNodes || len(f.Machines) > 0 || f.Statements != nil }
 
-// Evidence names the sleep or timeout of the test that a shrunk failure needs, if there is one. That does not say whose
-// bug it is: a test that sleeps may also see an operation of the product half done.
+// Evidence names the sleep or timeout in the test's own code on which a shrunk failure depends, if there is one. That
+// does not say whose bug it is: a test that sleeps may also see an operation of the product half done.
 func (f Finding) Evidence() string {
 	if f.Kind != Timing || f.Remark != "" || f.HasCluster() || f.ownTimer.File == "" {
 		return ""
@@ -248,7 +250,7 @@ func (f Finding) alsoIn(b *strings.Builder) {
 	}
 }
 
-// callers writes how the goroutines that cannot continue have come to the lines at which they wait.
+// callers writes the calls that have led each blocked goroutine to the line at which it waits.
 func (f Finding) callers(b *strings.Builder) {
 	if len(f.Waiters) > 0 {
 		b.WriteString("callers of the waiting goroutines:\n")
@@ -293,7 +295,7 @@ func (f Finding) reproduction(b *strings.Builder) {
 	}
 }
 
-// variables says which variables the files of the finding need, or is empty.
+// variables returns a sentence that names the environment variables that the finding's files need, or "".
 func (f Finding) variables() string {
 	if len(f.Variables) == 0 {
 		return ""
@@ -327,7 +329,8 @@ func indent(b *strings.Builder, text string) {
 	}
 }
 
-// surroundings writes the subtest that has failed, unless the title has it, and the other tests of its process.
+// surroundings writes the subtest that has failed, unless the title names it, and the other tests that ran in the same
+// process.
 func (f Finding) surroundings(b *strings.Builder) {
 	if f.FailedIn != "" && f.FailedIn != gotest.NameOf(f.Name()) {
 		fmt.Fprintf(b, "it fails in the subtest %s\n", f.FailedIn)

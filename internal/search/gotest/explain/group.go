@@ -181,10 +181,10 @@ func withHeadings(text string) (lines []screen.Line) {
 	return lines
 }
 
-// maxGroupedMessage is the number of lines of its message that a later finding of a group shows.
+// maxGroupedMessage is the number of message lines that are shown for each finding of a group after the first.
 const maxGroupedMessage = 6
 
-// longReport returns the long form of findings. Only the first of a group describes the race.
+// longReport returns the long form of findings. Only the first finding of a group describes the race.
 func longReport(findings []Finding) string {
 	var b strings.Builder
 	for i, f := range findings {

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// The plain test is this one, in a second process.
+// This test also serves as the plain test: it runs itself in a second process.
 func TestPlainRunsReachRealServersOnlyWithOutside(t *testing.T) {
 	if address := os.Getenv("STAND_IN"); address != "" {
 		_, err := net.Dial("tcp", address)

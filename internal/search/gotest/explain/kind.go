@@ -11,8 +11,8 @@ import (
 // Kind says what a failure is. The kinds that most likely are bugs of the program have the lowest values.
 type Kind int
 
-// The kinds of failures. A crash or a race in a test's own code comes late: it is a fault of the test, or follows from
-// another one. Finding.Describe turns a TestCrash into a Crash if a delay in the product causes it.
+// The kinds of failures. A crash or a race in a test's own code has a high value, because it is a bug in the test, or
+// follows from another failure. Finding.Describe turns a TestCrash into a Crash if a delay in the product causes it.
 const (
 	Crash Kind = iota
 	Race
@@ -23,7 +23,7 @@ const (
 	TestRace
 	TestCrash
 	WrongResult
-	Timing // A goroutine has to be delayed while a timer fires that may be a timeout.
+	Timing // The failure needs a delay during which a timer fires, and that timer may be a timeout.
 )
 
 func (k Kind) String() string {

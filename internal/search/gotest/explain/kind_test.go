@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestFaultsOfTheProgramComeFirst(t *testing.T) {
+func TestKindsThatAreBugsOfTheProgramSortFirst(t *testing.T) {
 	late := explore.Choices{"stall g1 7": int(overlay.MinStall), "seed program 0": 2}
 	for _, c := range []struct {
 		key     string

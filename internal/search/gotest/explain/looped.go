@@ -15,7 +15,7 @@ type Looped struct {
 	settings.Rate
 	Plain bool `json:"plain_run,omitempty"` // The plain run of a search has failed; it has no rate.
 
-	// Only reports that the simulation has not had the failure. The other fields are set only then.
+	// Only reports that the failure did not occur in the simulation. The fields below are set only in that case.
 	Only   bool     `json:"only,omitempty"`
 	Needs  []string `json:"needs,omitempty"`  // what the control runs have shown
 	Output string   `json:"output,omitempty"` // the end of the failing round
@@ -24,7 +24,8 @@ type Looped struct {
 
 func (l *Looped) isOnly() bool { return l != nil && l.Only }
 
-// write writes the part of a report about the loop, if there was one. The message of a data race is its output.
+// write writes the part of a report about the loop, if there was a loop. It omits the output for a data race, because
+// the failure's message already has it.
 func (l *Looped) write(b *strings.Builder, kind Kind) {
 	if l == nil {
 		return

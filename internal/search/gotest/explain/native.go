@@ -33,12 +33,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// native is a test binary without the seeded scheduler, in which places can sleep.
+// native is a test binary without the seeded scheduler, into whose source sleeps have been inserted.
 type native struct {
 	binary string
 	// copies has the folder of the original for each copy of a module that was changed.
 	copies map[string]string
-	// position is where the standard library reports the failure, if it does: without and with the overlay.
+	// position is the line of the standard library that reports the failure, if there is one. The first element is its
+	// position without the overlay, and the second its position with the overlay.
 	position [2]string
 	// reportsLeaks says that the binary has the test of leakFile.
 	reportsLeaks bool
@@ -46,7 +47,8 @@ type native struct {
 	reportsHangs bool
 	// until, if it is set, ends a run by returning true for its output. It is for a test that fails and then hangs.
 	until func(output []byte) bool
-	// refused is set once a run has had a refusal. Such a run says nothing about the failure.
+	// refused is the error of a run for which sourcetree.Unjudged is true, for example because a write or a connection
+	// was refused. Such a run says nothing about the failure.
 	refused error
 }
 
@@ -322,7 +324,8 @@ func (n *native) process(t run.Test, args, env []string) group.Test {
 	return group.Test{Binary: n.binary, Args: args, Env: env, Prepare: t.Traits.Confine}
 }
 
-// plainOf returns a run of a test, still without its Process. It reaches real servers only if the test may.
+// plainOf returns a plain run of a test, whose Process the caller must set. The run can reach real servers only if the
+// test is allowed to.
 func plainOf(t run.Test, output sourcetree.Output) sourcetree.Plain {
 	request := sourcetree.Request{Package: t.Package, Test: t.Name}
 	return sourcetree.Plain{Request: request, Outside: t.Outside, Output: output}

@@ -15,7 +15,8 @@ type pause struct {
 	at    overlay.Taken
 	where position
 	place gotest.Place
-	// turn counts the changes of the running goroutine from 1. It is 0 for the pause of a delay, and for a rival.
+	// turn numbers the switches between goroutines in the failing run, from 1. It is 0 for the pause of a delay, and
+	// for the pause of a rival.
 	turn int
 	// rival reports that the operation overtakes a delayed goroutine; see narrative.Rival.
 	rival  bool
@@ -58,7 +59,8 @@ func (p pause) passes() (skip, times int) {
 	return p.pass - times/2, times
 }
 
-// The whole order is imposed by at most maxPauses pauses, among the first maxTurns turns of goroutines.
+// To impose the whole order of a run, at most maxPauses pauses are used, within the first maxTurns switches between
+// goroutines.
 const (
 	maxPauses = 12
 	maxTurns  = 200
@@ -68,9 +70,9 @@ const (
 const maxRivals = 4
 
 // pausesOf returns a pause for each delay of a failing run, then one for each later switch between goroutines, and last
-// the pauses for rivals. The pauses of the delays suffice if plain Go otherwise keeps the failing order. If not, the
-// pauses at the switches give each turn its own time slot: the simulation runs one goroutine until it waits, while
-// plain Go runs all at once.
+// the pauses for rivals (operations that overtake a delayed goroutine). The pauses of the delays suffice if plain Go
+// otherwise keeps the failing order. If not, the pauses at the switches give each turn its own time slot: the
+// simulation runs one goroutine until it waits, while plain Go runs all at once.
 func pausesOf(pkg gotest.Package, a narrative.Narrative) []pause {
 	var all []pause
 	points := narrative.Points(a.Run)
@@ -102,7 +104,7 @@ func (p pause) fits(pkg gotest.Package) bool {
 	return err == nil
 }
 
-// movedTo returns the pause before another point.
+// movedTo returns a copy of the pause that is placed before another point.
 func (p pause) movedTo(pkg gotest.Package, point overlay.Taken) pause {
 	operation, at := pkg.Site(point.Stack)
 	p.at, p.where, p.place, p.withinCall = point, before, pkg.Place(gotest.Source{}, operation, at), false
@@ -154,7 +156,8 @@ func sleepFor(d overlay.Taken, lasted time.Duration) time.Duration {
 	return min(max(nativeSleep, (2*lasted).Round(nativeSleep)), maxSleeping/2)
 }
 
-// longStall returns how long a delay lasts that has to outlast a sleep or a timeout of the test, or 0.
+// longStall returns the length of a delay that has to outlast a sleep or a timeout of the test. It returns 0 for any
+// other delay.
 func longStall(d overlay.Taken) time.Duration {
 	switch {
 	case d.Point == 0 || d.Kind <= overlay.MaxStall:
@@ -219,8 +222,8 @@ func scheduled(pauses []pause, selected map[int]bool) []pause {
 	return all
 }
 
-// withPauses returns the source files in which goroutines pause. The pause number i sleeps for as long as its variable
-// in the environment says.
+// withPauses returns the source files in which goroutines pause. Each pause reads the length of its sleep from an
+// environment variable that has the pause's index in its name.
 func withPauses(pkg gotest.Package, pauses []pause) (changed map[string][]byte, err error) {
 	changed = map[string][]byte{}
 	for i, p := range pauses {

@@ -123,7 +123,8 @@ func (p PlainTest) comment(source plaintest.Source, a narrative.Narrative) strin
 	return b.String()
 }
 
-// Specify returns a finding with what its program does sequentially.
+// Specify returns the finding with its sequential specification: the results of its program's calls when they are made
+// one after the other.
 func Specify(ctx context.Context, t run.Test, found program.Finding) (plaintest.Finding, error) {
 	f := plaintest.Finding{Finding: found}
 	play := run.Play{Test: found.Test, Programs: []string{found.Program}, Specify: true}

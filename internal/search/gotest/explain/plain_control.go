@@ -24,7 +24,7 @@ type PlainControl struct {
 	Failure *explore.Failure // the failure of the simulated runs
 	Earlier []string         // the tests that run before Test in each process
 	Builds  *PlainBuilds
-	Folder  string // for a binary that Builds lacks; the caller removes it
+	Folder  string // where to build a binary that Builds lacks; the caller removes the folder
 }
 
 // A test that fails in one run of five passes minControlRuns with a probability of 1 %, and a test that fails in one
@@ -72,8 +72,8 @@ func (x Explainer) RunPlainly(ctx context.Context, c PlainControl) (rate setting
 	return rate, ctx.Err()
 }
 
-// failsWhenWarm reports whether a test has a failure when one process repeats it, which makes it faster. Other
-// failures do not count, because a correct test may be unable to run twice in a process.
+// failsWhenWarm reports whether the failure cause occurs when one process repeats the test. Repetitions run faster than
+// the first run. Other failures do not count, because a correct test may be unable to run twice in a process.
 func (n *native) failsWhenWarm(ctx context.Context, t run.Test, cause *explore.Failure) bool {
 	t.Args = append(slices.Clip(t.Args), fmt.Sprint("-test.count=", maxControlRuns), "-test.failfast")
 	t.Timeout = controlFor

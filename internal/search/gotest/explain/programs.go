@@ -15,7 +15,7 @@ import (
 // triesOfProgram is the number of processes that try the simpler programs.
 const triesOfProgram = 3
 
-// reduceProgram returns the test that plays only the simplest program with the same failure, and the failing run. It is
+// reduceProgram returns the test that runs only the simplest program with the same failure, and the failing run. It is
 // not ok if no program has failed.
 func reduceProgram(
 	ctx context.Context, t run.Test, found explore.Found, limit time.Duration,
@@ -51,7 +51,7 @@ func reduceProgram(
 	return only, reports[0].Found[0], true
 }
 
-// firstFailing plays several programs and returns one that fails in the same way, or "".
+// firstFailing runs several programs and returns one that fails in the same way, or "".
 func firstFailing(ctx context.Context, t run.Test, play run.Play, cause *explore.Failure) string {
 	for seed := range uint64(triesOfProgram) {
 		for rest := play; len(rest.Programs) > 0; {

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 )
 
-// maxExcerpts is the number of delays up to which a report shows the source around each.
+// maxExcerpts is the largest number of delays for which a report shows the source around each delay.
 const maxExcerpts = 3
 
 // race writes the delays that decide whether the test fails, and the racing operations in both orders.
@@ -104,7 +104,8 @@ func writeSteps(b *strings.Builder, title string, steps []narrative.Step) {
 	table.Flush()
 }
 
-// repeats reports whether two steps read the same. A call of a library may synchronise many times.
+// repeats reports whether two steps have the same text in a report. That happens because one call of a library may
+// synchronise many times.
 func repeats(a, b narrative.Step) bool {
 	return a.Goroutine == b.Goroutine && a.Place == b.Place && slices.Equal(a.Notes, b.Notes)
 }

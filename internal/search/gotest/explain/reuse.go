@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// These limits bound the attempt to explain a failure by the delay of another one.
+// These limits bound the attempt to explain a failure by the delay that has caused another failure.
 const (
 	maxReused = 12
 	reuseFor  = 2 * time.Second

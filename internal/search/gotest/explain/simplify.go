@@ -154,8 +154,9 @@ func (s shrinker) renumbered(ctx context.Context, choices explore.Choices) (sets
 	return sets
 }
 
-// others returns candidates with a single delay, one for each of the last points outside test files in a run with some
-// choices. One new delay may replace two, for example if those two only swap the order of the goroutines.
+// others returns candidates that have a single, new delay. It runs the test with choices, and makes a candidate for
+// each of the run's last points outside test files. One new delay may replace two, for example if those two only swap
+// the order of the goroutines.
 func (s shrinker) others(ctx context.Context, choices explore.Choices) []explore.Choices {
 	var sets []explore.Choices
 	base := explore.Choices{}
@@ -185,7 +186,7 @@ func (s shrinker) pointsOf(ctx context.Context, choices explore.Choices) []overl
 	return narrative.PointsBeforeFailure(result.Result)
 }
 
-// fewer returns each of the choices alone, and then each two of them.
+// fewer returns each of the choices alone, and then each pair of them.
 func fewer(all explore.Choices) []explore.Choices {
 	var sets []explore.Choices
 	keys := slices.Sorted(maps.Keys(all))

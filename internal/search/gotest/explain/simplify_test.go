@@ -23,7 +23,7 @@ func TestSingleDelaysAreTriedBeforePairs(t *testing.T) {
 	require.Empty(t, fewer(explore.Choices{"a": 1}))
 }
 
-// shifting is a test whose line 9 is the point 4 of its goroutine, or 5 after a delay at line 3.
+// shifting is a test whose line 9 is point 4 of its goroutine. After a delay at line 3, that line is point 5.
 type shifting struct{ run.GoTest }
 
 func (shifting) Start(_ context.Context, _ run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {

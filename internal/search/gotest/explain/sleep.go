@@ -46,8 +46,9 @@ const sleepVariable = "WINDTUNNEL_SLEEP_"
 // not empty a sync.Pool.
 const collectVariable = "WINDTUNNEL_COLLECT"
 
-// sleepFunction is what an inserted call calls; %[1]d is the number of the sleep. It takes real time also in a test
-// that has virtual time, where time.Sleep would keep a lock for ever if another goroutine waits for it.
+// sleepFunction is the source of the function that an inserted sleep calls; %[1]d is the number of the sleep. It sleeps
+// in real time even in a test that has virtual time. There, time.Sleep would never end if its caller holds a lock for
+// which another goroutine waits.
 const sleepFunction = `
 
 var windtunnelSleeps%[1]d windtunnelAtomic.Int64
@@ -126,7 +127,7 @@ func (s sleep) insert(text []byte) ([]byte, error) {
 	return changed.Bytes(), nil
 }
 
-// find returns what a file has at the line.
+// find returns the statements of a file at the sleep's line.
 func (s sleep) find(files *token.FileSet, file *ast.File) statements {
 	covers := func(n ast.Node) bool {
 		return files.Position(n.Pos()).Line <= s.line && s.line <= files.Position(n.End()).Line

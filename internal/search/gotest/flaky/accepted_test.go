@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 )
 
-func TestAcceptedFailureHidesNoOtherInTheLoop(t *testing.T) {
+func TestAcceptedFailureHidesNoOtherFailureInTheLoop(t *testing.T) {
 	need.Unix(t)
 	module := t.TempDir()
 	source := filepath.Join(module, "a_test.go")
@@ -66,7 +66,7 @@ func TestAcceptedFailureHidesNoOtherInTheLoop(t *testing.T) {
 	}
 }
 
-func TestAcceptedFindingStandsForNoOtherAtItsLine(t *testing.T) {
+func TestAcceptedFindingHidesNoOtherFailureAtItsLine(t *testing.T) {
 	var s sighting
 	s.Failure = causeOf(explain.Finding{Key: "a_test.go:3"})
 	accepted, other := s.finding(), s.finding()

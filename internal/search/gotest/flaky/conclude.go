@@ -73,7 +73,7 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 	return o, text
 }
 
-// account returns how the runs of the simulation and of the loop have ended.
+// account returns how the simulated runs and the runs of the plain go test loop have ended.
 func (ts *targetSearch) account() account.Account { return ts.result.Account().Plus(ts.otherRuns()) }
 
 // otherRuns returns the runs of the loop, and what neither they nor the simulation have checked.
@@ -89,7 +89,8 @@ func (ts *targetSearch) otherRuns() account.Account {
 	return a
 }
 
-// hasAccepted reports whether a search in which no failure counts knows of accepted ones.
+// hasAccepted reports whether the search knows of accepted failures. It assumes that the search has no unaccepted
+// findings.
 func (ts *targetSearch) hasAccepted() bool { return len(ts.result.Findings)+len(ts.loop.accepted) > 0 }
 
 // doubts returns why a search without unaccepted findings still cannot report a pass, or "" if it can.
@@ -112,7 +113,7 @@ func add(total *search.Result, r search.Result) {
 				o.Unplaced == f.Unplaced && (o.Accepted == "") == (f.Accepted == "") &&
 				(o.Loop == nil) == (f.Loop == nil) // The loop may have another message at the same line.
 		}) {
-			f.Group = 0 // Each search has its own numbers.
+			f.Group = 0 // Each search numbers its groups separately.
 			total.Findings = append(total.Findings, f)
 		}
 	}
@@ -126,7 +127,7 @@ func add(total *search.Result, r search.Result) {
 	}
 }
 
-// sum returns a test with the runs of two searches.
+// sum adds up the runs that two searches have made of one test.
 func sum(a, b search.Searchable) search.Searchable {
 	if b.Status == search.HasFailed || a.Status == search.CouldNotRun {
 		a, b = b, a

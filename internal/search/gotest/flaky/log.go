@@ -29,12 +29,13 @@ var (
 	stackLine   = regexp.MustCompile(`goroutine \d+ .*\[.*\]:`)
 	crashLine   = regexp.MustCompile(`(?:panic|fatal error): .*`)
 
-	// libraryFile matches a file of the standard library. With -trimpath, its path begins with its package.
+	// libraryFile matches a file of the standard library. With -trimpath, the file's path begins with its import path.
 	libraryFile = regexp.MustCompile(`(?:/src/|\s)(?:archive|bufio|bytes|cmp|compress|container|context|crypto|` +
 		`database|debug|embed|encoding|errors|expvar|flag|fmt|go|hash|html|image|index|internal|io|iter|log|maps|` +
 		`math|mime|net|os|path|plugin|reflect|regexp|runtime|slices|sort|strconv|strings|sync|syscall|testing|text|` +
 		`time|unicode|unique|uuid|weak)/[\w/.]+\.go:|_testmain\.go`)
-	// moduleFunction matches a function whose import path has a domain. Its module may be in a folder named src.
+	// moduleFunction matches a function whose import path has a domain. Such a function is not in the standard library,
+	// even if its module is in a folder named src and so matches libraryFile.
 	moduleFunction = regexp.MustCompile(`\w\.\w+/\S*\(`)
 )
 
@@ -55,12 +56,12 @@ func eventOf(line string) (e event, ok bool) {
 	return e, ok
 }
 
-// maxClues is the number of lines that are kept of a test.
+// maxClues is the number of clues that are kept for each test.
 const maxClues = 1000
 
 // parseLog returns the innermost tests that have failed in the output of go test, with or without -v and -json.
 func parseLog(text string) (targets []Target) {
-	streams := map[string]*stream{} // With -json, packages print at the same time. Text has the key "".
+	streams := map[string]*stream{} // With -json, packages print at the same time. Plain text has the key "".
 	for line := range strings.Lines(text) {
 		event, ok := eventOf(line)
 		if !ok {
@@ -86,7 +87,7 @@ func parseLog(text string) (targets []Target) {
 	return distinct(targets)
 }
 
-// otherFailures returns the failures of a log that are none of its tests: examples, fuzz tests, benchmarks, and
+// otherFailures returns the failures of a log that are not failures of tests: examples, fuzz tests, benchmarks, and
 // packages that name no failed test.
 func otherFailures(text string, tests []Target) (others []Target) {
 	for line := range strings.Lines(text) {
@@ -141,7 +142,7 @@ type stream struct {
 	clues   map[string][]clue // by test; the clues of a crash or a data race have the key ""
 	section verdict.Symptom   // what the stacks that follow show
 	stacks  int               // the number of stacks that this section has had
-	located bool              // the latest stack has had its line outside of the standard library
+	located bool              // the latest stack has shown a frame outside the standard library
 	suspect string            // the first test on a stack of a crash
 }
 
@@ -172,7 +173,7 @@ func (s *stream) write(output string) {
 	}
 }
 
-// continuation is how far package testing indents the later lines of a message, at least.
+// continuation is the smallest indentation that package testing gives to the later lines of a message.
 const continuation = "        "
 
 func (s *stream) read(line string) {
@@ -254,8 +255,8 @@ func (s *stream) setRunning(test string, runs bool) {
 	}
 }
 
-// failUnfinished fails the tests during which the process of a failed package has exited, as by log.Fatal. prefix is
-// the number of words that the CI system puts before each line.
+// failUnfinished marks as failed the tests that were running when the process of a failed package exited, for example
+// by log.Fatal. prefix is the number of words that the CI system puts before each line.
 func (s *stream) failUnfinished(prefix int) {
 	if s.stacks > 0 && (s.section == verdict.Panics || s.section == verdict.Deadlock) { // The stacks name the test.
 		return
@@ -291,8 +292,8 @@ func (s *stream) readStacks(line string) {
 	}
 }
 
-// readFrame notes the lines that the key of a finding may have: the innermost one of a crash or of a racing access,
-// and any at which a goroutine waits.
+// readFrame reads a line of a stack trace, and notes the source lines that may identify the failure: the innermost line
+// of a crash or of a racing access, and every line at which a goroutine waits.
 func (s *stream) readFrame(line string) {
 	if m := find(runningLine, line, "Test"); m != nil && s.section == verdict.Deadlock && s.stacks == 0 {
 		s.fail(m[1])
@@ -318,7 +319,8 @@ func (s *stream) readFrame(line string) {
 	s.note("", c)
 }
 
-// note keeps the first and the last clues of a test. It returns the kept clue, which is valid until the next call.
+// note adds a clue to a test. Of a test with many clues, it keeps the first and the last ones. It returns the kept
+// clue, which is valid until the next call.
 func (s *stream) note(test string, c clue) *clue {
 	s.open = nil
 	if test == "" && (c.symptom == "" || slices.ContainsFunc(s.clues[""], c.equal)) {
@@ -345,7 +347,7 @@ func (s *stream) endPackage(path string) {
 			continue
 		}
 		clues := slices.Concat(s.clues[test], s.clues[""])
-		if top := topOf(test); top != test { // A subtest may use the T of its suite.
+		if top := topOf(test); top != test { // A subtest may report through its parent's testing.T.
 			clues = append(clues, s.clues[top]...)
 		}
 		s.targets = append(s.targets, Target{Package: path, Test: test, logged: true, clues: clues})

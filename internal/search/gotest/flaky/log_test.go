@@ -106,7 +106,7 @@ Previous write at 0x00c0000182b8 by goroutine 9:
 `, "TestA", "data race at a/a.go:7", "data race at a/a.go:20"},
 }
 
-// formats are the ways in which a line is saved.
+// formats are the ways in which a CI system or a tool may store a line of output.
 var formats = map[string]func(line string) string{
 	"plain":  func(l string) string { return l + "\n" },
 	"GitHub": func(l string) string { return "test (1.26)\tRun tests\t2026-03-11T10:17:36.1234567Z " + l + "\n" },

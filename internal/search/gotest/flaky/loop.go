@@ -29,7 +29,8 @@ const (
 	maxTimeouts           = 3 // This many timeouts end the loop.
 )
 
-// A looper runs the plain loop for one target. Its zero value has no variants, and does nothing.
+// A looper runs the loop of plain go test for one target, in several variants. Its zero value has no variants, and does
+// nothing.
 type looper struct {
 	target   Target
 	config   search.Config
@@ -42,10 +43,10 @@ type looper struct {
 	known     []Target   // failures that have been examined
 	sightings []sighting // the failures that count
 	uncounted []string
-	timeouts  []sighting      // processes that have not ended, although others have passed
-	timedOut  int             // the number of these processes, plus those that ran beside them
+	timeouts  []sighting      // processes that have timed out, although other processes have passed
+	timedOut  int             // the number of processes in timeouts, plus those that ran beside them
 	lost      string          // the first loop.Ended.Lost
-	rounds    account.Account // counts the timeouts only as started
+	rounds    account.Account // counts a round that has timed out only as started
 }
 
 // A sighting is a failure of the loop.
@@ -68,9 +69,9 @@ func (l *looper) hasWanted() bool {
 	return slices.ContainsFunc(l.sightings, func(s sighting) bool { return l.target.isWanted(s.finding()) })
 }
 
-// next returns the variant whose turn it is, or nil. The first stage skips the variants that run the whole package. If
-// no log says which failure is wanted, that stage continues after a failure, because the user may have seen a different
-// one.
+// next returns the variant whose turn it is, or nil. isFirst selects the loop's first phase, which skips the variants
+// that run the whole package. If no log says which failure is wanted, that phase continues after a failure, because the
+// user may have seen a different one.
 func (l *looper) next(isFirst bool) *variant {
 	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) >= maxTimeouts {
 		return nil
@@ -80,8 +81,8 @@ func (l *looper) next(isFirst bool) *variant {
 	})
 }
 
-// run gives turns to the variants for some time, and returns how much they have used. The first stage runs each
-// binary, however slow the test is: one run shows most data races.
+// run gives turns to the variants until limit is used up, and returns the time that they have used. In the loop's first
+// phase (isFirst), it runs each binary at least once, however slow the test is, because one run shows most data races.
 func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (spent time.Duration) {
 	for ctx.Err() == nil {
 		v := l.next(isFirst)
@@ -132,8 +133,8 @@ func (l *looper) limitOf(v *variant, left time.Duration) time.Duration {
 	return firstLimit + 2*overload*v.binary.first.Took
 }
 
-// turn runs a variant for some time, or until it has a new failure. It returns the real time, or the CPU time for each
-// core if that is more.
+// turn runs a variant for some time, or until it has a new failure. It returns the time used: the elapsed time or the
+// CPU time per core, whichever is greater.
 func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duration) time.Duration {
 	b, cores, limit := v.binary, cmp.Or(l.config.Parallel, runtime.GOMAXPROCS(0)), l.limitOf(v, left)
 	m := v.mode(cores)
@@ -209,8 +210,8 @@ func (l *looper) note(s sighting) (isNew bool) {
 // bounds the failures that one call of judgeAll judges.
 const maxKnown = 10
 
-// judgeAll judges new failures until one counts. Processes that run side by side may have several, and so may control
-// runs. Equal failures share their control runs.
+// judgeAll judges new failures until one counts. Processes that run side by side may have several failures, and so may
+// control runs. Equal failures share their control runs.
 func (l *looper) judgeAll(v *variant, open []sighting, repeat loop.Repeater) {
 	control := func(m loop.Mode, more func(loop.Ended) bool) {
 		repeat(m, func(e loop.Ended) bool {
@@ -243,7 +244,7 @@ func (l *looper) judgeAll(v *variant, open []sighting, repeat loop.Repeater) {
 	l.rounds.SetAside(account.NoResult, len(open))
 }
 
-// judge shows a new failure, and returns why it is set aside, or nothing if it counts.
+// judge reports a new failure, and returns why it is set aside, or "" if it counts.
 func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Reason {
 	f := s.finding()
 	shown := strings.ReplaceAll(gotest.Clip(strings.TrimSpace(f.Message), maxLoopOutput), "\n", "\n  ")
@@ -284,10 +285,10 @@ func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Rea
 	return s.Aside
 }
 
-// fewRuns is the largest number of runs that a flaky test is assumed to be able to fail in a row by chance.
+// fewRuns is the longest streak of failing runs that is still attributed to chance in a flaky test.
 const fewRuns = 10
 
-// counts reports whether an examined failure is the test's own, and no artifact of the loop. A data race within the
+// counts reports whether an examined failure is the test's own, and not an artifact of the loop. A data race within the
 // first round always counts.
 func (l *looper) counts(s sighting) bool {
 	return s.Artifact == loop.NoArtifact || verdict.SymptomOf(s.Failure) == verdict.DataRace && s.Passed == 0 ||

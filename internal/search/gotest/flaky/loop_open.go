@@ -60,7 +60,8 @@ func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 
 func (l *looper) close() { _ = scratch.Remove(l.folder) }
 
-// declares reports whether a test file of a package has a function. That saves the builds of the other packages.
+// declares reports whether a test file of a package declares a function. Packages that do not declare the target need
+// not be built.
 func declares(p gotest.Package, function string) bool {
 	entries, _ := os.ReadDir(p.Folder) // If the folder cannot be read, the simulated search reports that.
 	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
@@ -72,7 +73,7 @@ func declares(p gotest.Package, function string) bool {
 	})
 }
 
-// acceptedFailure is a failure that the package of a binary accepts for the target.
+// acceptedFailure is an accepted failure of the target, with the test binary of the package that accepts it.
 type acceptedFailure struct {
 	verdict.Stored
 	binary string
@@ -85,7 +86,8 @@ func (l *looper) readAccepted(p *gotest.Package) {
 	// Ignore the error: the simulated search reports a damaged list of accepted failures.
 	files, _ := accept.OfTest(p.FailureFolder(search.WorkingFolder()), p.Path+"."+topOf(l.target.Test))
 	for _, file := range files {
-		// The file of a loop has no machine model, like the oldest files, but it has the message of a plain run.
+		// HasGuessedKey recognizes an old file by its missing machine model. A file that the loop has written has no
+		// model either, but its key is valid, because it comes from a plain run.
 		guessed := run.HasGuessedKey(file) && settings.Read(file.Config).Loop == ""
 		l.accepted = append(l.accepted, acceptedFailure{verdict.StoredIn(*p, file, guessed), p.Binary})
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// maxLoopOutput is the number of lines that a report has of a failing round.
+// maxLoopOutput is the number of output lines of a failing round that a report shows.
 const maxLoopOutput = 60
 
 // addTo adds the failures of the loop to the result of the simulation. A failure that the simulation has also found
@@ -49,7 +49,8 @@ func (s sighting) isReportedAs(f explain.Finding) bool {
 	return f.Accepted == "" && targetOf(s.finding()).matches(f)
 }
 
-// summary returns the variants that have checked something, the others with their reasons, and the number of rounds.
+// summary returns the variants that have checked something, the variants that have not, each with its reason, and the
+// number of rounds.
 func (l *looper) summary() (tried, untried []string, runs int) {
 	if l.problem != nil {
 		untried = []string{fmt.Sprintf("a loop of go test (%v)", l.problem)}
@@ -78,7 +79,7 @@ func (l *looper) account() account.Account {
 	return a
 }
 
-// describeDoubt returns what to add to the doubts of the account, or nothing.
+// describeDoubt returns the details that the loop adds to a "cannot tell" verdict, or "".
 func (l *looper) describeDoubt() string {
 	switch {
 	case len(l.timeouts) > 0 && l.hasPassed():

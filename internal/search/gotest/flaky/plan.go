@@ -22,7 +22,7 @@ const (
 type stage struct {
 	delays delays
 	race   bool
-	whole  bool // A subtest runs with the others of its test.
+	whole  bool // A subtest runs together with its sibling subtests.
 	beside bool // The test runs in one process with other tests of its package.
 }
 
@@ -40,7 +40,7 @@ func (s stage) String() string {
 	return text
 }
 
-// weightOf returns the weight of some stages, by which they divide the time.
+// weightOf returns the total weight of some stages. Stages share the time in proportion to their weights.
 func weightOf(stages ...stage) (sum float64) {
 	for _, s := range stages {
 		switch {
@@ -55,9 +55,9 @@ func weightOf(stages ...stage) (sum float64) {
 	return sum
 }
 
-// stagesOf returns the searches for a target, the cheapest first: the race detector needs another build, and slows
-// each run down. Long delays come last, because they fail most tests that have a timeout. Flags that the user has set
-// apply to all, and so does --race if the log has a data race. c.Beside allows the stage with other tests.
+// stagesOf returns the searches for a target, the cheapest first: the race detector needs another build, and slows each
+// run down. Long delays come last, because they fail most tests that have a timeout. Flags that the user has set apply
+// to all stages, and so does --race if the log has a data race. c.Beside allows the stage with other tests.
 func stagesOf(t Target, c search.Config) (stages []stage) {
 	race := c.Race || t.hasDataRace()
 	for _, s := range []stage{
@@ -86,7 +86,7 @@ const (
 	secondPass         // gives the remaining time to the stages that have used up firstPassRuns
 	lastLoop           // gives the loop the time that is still left
 	thirdPass          // looks for the failure that lastLoop has found
-	otherMessage       // explains the failure that the passes have ignored
+	otherMessage       // explains a failure that the passes have ignored because its message differs from the log's
 	raceCheck          // looks for a data race behind a tight timeout
 )
 
@@ -117,14 +117,14 @@ type doneStep struct {
 // isTried reports whether the step is a search that could run.
 func (d doneStep) isTried() bool { return !d.isLoop && !d.unable }
 
-// A plan has all that the next step follows from. Its methods are pure.
+// A plan has the state from which the next step is decided. Its methods are pure.
 type plan struct {
 	config search.Config
 	target Target
 	done   []doneStep
 
 	found      bool // The simulation has the wanted failure.
-	onlyTiming bool // All failures of the simulation have needed a busy machine.
+	onlyTiming bool // All failures of the simulation have needed the delays of a busy machine.
 	ignored    bool // A run has failed at a wanted line with another message.
 	loopOpen   bool // The loop has a variant that can use more time.
 	loopFound  bool // The loop has the wanted failure.
@@ -171,8 +171,8 @@ func (p plan) nextIn(current phase) (step, bool) {
 	}
 }
 
-// nextInPass returns the next step of a phase in which some stages share a time. After each search, the loop gets as
-// much time as that search has taken.
+// nextInPass returns the next step of a phase in which some stages share a time budget. After each search, the loop
+// gets as much time as that search has taken.
 func (p plan) nextInPass(current phase, stages []stage, total time.Duration, seeds int, base uint64) (step, bool) {
 	done, from := p.stepsOf(current), 0
 	if p.found {
@@ -228,7 +228,7 @@ func (p plan) leftFor(wanted phase) time.Duration {
 	return left
 }
 
-// quickStages returns the stages of a pass that have had all their runs.
+// quickStages returns the stages of a pass that have made all their runs before their time was over.
 func (p plan) quickStages(pass phase) (stages []stage) {
 	for _, d := range p.stepsOf(pass) {
 		if d.isTried() && d.runs >= d.seeds {

@@ -22,12 +22,12 @@ type Options struct {
 	Loop     bool     // The tests also run by plain go test, and beside the other tests of their packages.
 }
 
-// Search searches each target until it has its failure, and prints the results. The targets share c.For. The error
-// means that some target could not be searched, or has no verdict.
+// Search searches each target until it finds the target's failure, and prints the results. The targets share c.For. The
+// error means that some target could not be searched, or has no verdict.
 func Search(ctx context.Context, c search.Config, o Options, targets []Target) (search.Result, error) {
 	c.Tree = cmp.Or(c.Tree, &sourcetree.Tree{Warn: c.Warn}) // The loop and the engines share it.
 	defer c.Tree.Close()
-	built := map[string]*search.Engine{} // by what decides the build
+	built := map[string]*search.Engine{} // keyed by the settings that affect the build
 	defer func() {
 		for _, engine := range built {
 			engine.Close()
@@ -97,7 +97,8 @@ func (t Target) packages(given []string) []string {
 	return given
 }
 
-// isWanted reports whether a failure ends the search of the target. An accepted failure does so only if a log has it.
+// isWanted reports whether a failure ends the search of the target. An accepted failure ends the search only if the CI
+// log shows it.
 func (t Target) isWanted(f explain.Finding) bool {
 	return t.matches(f) && (t.logged || f.Accepted == "") || len(t.clues) == 0 && f.Accepted == ""
 }
@@ -115,7 +116,8 @@ type targetSearch struct {
 	ignored  *ignoredFailure
 }
 
-// ignoredFailure is the first failure at a line of the log with another message, and the search that has had it.
+// ignoredFailure is the first failure that occurred at a line of the CI log but with another message, together with the
+// search that found it.
 type ignoredFailure struct {
 	key, message string
 	config       search.Config
@@ -164,7 +166,7 @@ func (ts *targetSearch) followLoop() {
 	}
 }
 
-// find makes a search with a goal, and notes the failures that do not count.
+// find runs a search with a goal, and notes the failures that do not count.
 func (ts *targetSearch) find(c search.Config, g goal, do searcher) (search.Result, error) {
 	var mu sync.Mutex // guards ts during the search
 	c.Wanted = g.wants
@@ -185,14 +187,14 @@ func (ts *targetSearch) find(c search.Config, g goal, do searcher) (search.Resul
 		return g.postpones(f)
 	}
 	r, err := do(c)
-	// A key that has become a finding is no mere timeout: its control run has failed, too.
+	// A key that has become a finding is more than a timeout, because its control run has failed, too.
 	ts.timeouts = slices.DeleteFunc(ts.timeouts, func(key string) bool {
 		return slices.ContainsFunc(r.Findings, func(f explain.Finding) bool { return f.Key == key })
 	})
 	return r, err
 }
 
-// maxTimeoutKeys bounds targetSearch.timeouts. The account has all runs.
+// maxTimeoutKeys bounds targetSearch.timeouts. The account of the search still counts all runs.
 const maxTimeoutKeys = 100
 
 // reportIgnored repeats the search that has ignored a failure, so that the failure is explained like any other.
@@ -206,7 +208,7 @@ func (ts *targetSearch) reportIgnored(do searcher) {
 	add(&ts.result, r)
 }
 
-// search makes the search of a step.
+// search runs the search of a step.
 func (ts *targetSearch) search(s step, c search.Config, do searcher) doneStep {
 	fmt.Fprintf(c.Out, "searching %s with %v\n", ts.Test, s.stage)
 	c.For, c.Seeds, c.Base = s.limit, s.seeds, s.base
@@ -215,7 +217,7 @@ func (ts *targetSearch) search(s step, c search.Config, do searcher) doneStep {
 	r, err := ts.find(c, g, do)
 	ts.hadRace = ts.hadRace || c.Race && r.Account().Passed > 0
 	for i, f := range r.Findings {
-		if f.File == "" && c.Features != 0 { // A search by its seed would not have these features.
+		if f.File == "" && c.Features != 0 { // A replay by seed alone would lack c.Features.
 			r.Findings[i].Replay = ""
 		}
 	}
@@ -227,13 +229,13 @@ func (ts *targetSearch) search(s step, c search.Config, do searcher) doneStep {
 	switch {
 	case err != nil:
 		ts.err, ts.untried = cmp.Or(ts.err, err), append(ts.untried, fmt.Sprintf("%v (%v)", s.stage, err))
-	case runs > 0 || !s.stage.beside: // If a neighbor was left out, the account says so.
+	case runs > 0 || !s.stage.beside: // The account reports a neighbor test that was left out.
 		ts.tried = withOnce(ts.tried, s.stage.String())
 	}
 	return doneStep{step: s, took: r.Took, runs: runs, unable: err != nil, hasSubtest: hasSubtest(r)}
 }
 
-// configOf returns the search of a stage.
+// configOf returns the search configuration for a stage.
 func (ts *targetSearch) configOf(s stage, c search.Config) search.Config {
 	c.Pattern, c.WholeSuites, c.Race, c.Beside = ts.pattern(s.whole), s.whole || s.beside, s.race, s.beside
 	c.Busy, c.LongDelays = s.delays == busy, s.delays == long

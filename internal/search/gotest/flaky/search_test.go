@@ -102,7 +102,7 @@ func TestSubtestThatDoesNotRunIsNoPass(t *testing.T) {
 	}
 }
 
-func TestEachStageHasRunsBeforeAnyHasMany(t *testing.T) {
+func TestEachStageGetsSomeRunsBeforeAnyStageGetsMany(t *testing.T) {
 	var seeds []int
 	run := func(c search.Config) (search.Result, error) {
 		seeds = append(seeds, c.Seeds)
@@ -117,7 +117,7 @@ func TestEachStageHasRunsBeforeAnyHasMany(t *testing.T) {
 	require.Equal(t, []int{1000, 1000, 1000, 1000, 1000, 4000, 4000, 4000}, seeds)
 }
 
-func TestOnlyFaultsCountAfterALongDelay(t *testing.T) {
+func TestOnlyRacesAndRuntimeErrorsCountAfterALongDelay(t *testing.T) {
 	for key, isFault := range map[[2]string]bool{
 		{"a_test.go:3", "timeout"}: false, {"panic at a.go:3", "panic: timeout"}: false,
 		{"panic at a.go:4", "panic: send on closed channel"}: true, {"data race at a.go:5", ""}: true,

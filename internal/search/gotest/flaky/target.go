@@ -31,10 +31,12 @@ type Target struct {
 
 // A clue is a line of source at which a log shows that a test may have failed.
 type clue struct {
-	symptom    verdict.Symptom // none for a message, Panics for any crash, Deadlock for any hang
+	symptom    verdict.Symptom // empty for a message, Panics for any crash, Deadlock for any hang
 	file, line string          // The file has no folder, because go test prints none with a message.
-	gist       message.Gist    // of its message, its panic, or the last line before an exit, which has no file
-	inLibrary  bool            // the frame belongs to the standard library
+	// The gist of the message or of the panic. For an exit, it is the gist of the last line of output, and file is
+	// empty.
+	gist      message.Gist
+	inLibrary bool // the frame belongs to the standard library
 }
 
 func (c clue) equal(other clue) bool {
@@ -133,7 +135,7 @@ func causeOf(f explain.Finding) *explore.Failure {
 	return verdict.CauseOf(explore.File{Failure: explore.FileFailure{Key: f.Key, Message: f.Message}})
 }
 
-// cluesOf returns the clues that a log would have of a finding.
+// cluesOf returns the clues that a CI log would contain if it showed the finding.
 func cluesOf(f explain.Finding) []clue {
 	c := clue{symptom: verdict.SymptomOf(causeOf(f))}
 	if at := position.FindStringSubmatch(f.Key); at != nil {
@@ -167,7 +169,7 @@ func (t Target) hasDataRace() bool {
 	return slices.ContainsFunc(t.clues, func(c clue) bool { return c.symptom == verdict.DataRace })
 }
 
-// has reports whether a clue of the log and a clue of a finding are related.
+// has reports whether related is true for some clue of the log and some clue of the finding.
 func (t Target) has(f explain.Finding, related func(logged, found clue) bool) bool {
 	return slices.ContainsFunc(cluesOf(f), func(found clue) bool {
 		return slices.ContainsFunc(t.clues, func(logged clue) bool {

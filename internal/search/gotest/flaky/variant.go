@@ -80,7 +80,8 @@ const (
 	overload = 3
 )
 
-// mode returns how the variant uses some cores. It runs one process at a time until one has passed.
+// mode returns how the variant runs on the given number of cores. It runs one process at a time until a process has
+// passed.
 func (v *variant) mode(cores int) loop.Mode {
 	b := v.binary
 	m := loop.Mode{Race: b.race, Processes: 1, WholePackage: v.company == inPackage}

@@ -1,8 +1,10 @@
-// Package goflags translates the flags of go test and go build into the flags of windtunnel test. Each one is taken, or
-// is refused in a sentence that says what to use. A rule decides that for each flag that go help names.
+// Package goflags translates the flags of go test and go build into the flags of windtunnel test. Each flag is either
+// translated, or refused with a message that says what to use instead. A rule decides that for each flag that go help
+// names.
 //
-// A flag with one dash is the go command's, or else the tests' own. A flag with two dashes is windtunnel's, unless only
-// the go command has its name. Not promised: a flag of a later release of Go has no rule, and reaches the test binary.
+// A flag with one dash belongs to the go command if that knows it, and otherwise to the test binary. A flag with two
+// dashes belongs to windtunnel, unless only the go command knows it. Not promised: a flag of a later release of Go has
+// no rule, and reaches the test binary.
 //
 //simvet:outside it runs in no World
 package goflags
@@ -55,7 +57,8 @@ func afterDashes(args []string) (translated []string) {
 	return translated
 }
 
-// testFlag translates the first argument, a flag of the tests, and the second one if that may be its value.
+// testFlag translates the first argument, which is a flag of the test binary. It also takes the second argument if that
+// may be the flag's value.
 func testFlag(args []string) []string {
 	if len(args) > 1 && !strings.Contains(args[0], "=") && mayBeValue(args[1]) {
 		return forBinary(args[:2]...)
@@ -129,7 +132,7 @@ func translateFirst(args []string, own Own) (words []string, used int, _ error) 
 // mayBeValue reports whether the argument after an unknown flag is neither a flag nor a pattern of packages. A
 // folder such as ./bank is a pattern if it has tests.
 func mayBeValue(arg string) bool {
-	tests, _ := filepath.Glob(filepath.Join(arg, "*_test.go")) // A malformed pattern is no package.
+	tests, _ := filepath.Glob(filepath.Join(arg, "*_test.go")) // A malformed glob pattern matches no tests.
 	isPackage := arg == "." || strings.HasSuffix(arg, "...") || strings.HasPrefix(arg, ".") && len(tests) > 0
 	return !isPackage && !strings.HasPrefix(arg, "-")
 }

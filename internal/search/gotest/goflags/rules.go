@@ -29,7 +29,7 @@ func only(values []string, flags ...string) func(_, value string) ([]string, boo
 	return func(_, value string) ([]string, bool) { return flags, slices.Contains(values, value) }
 }
 
-// rules has each flag of go help test, go help testflag and go help build, except -args.
+// rules returns a rule for each flag of go help test, go help testflag and go help build, except -args.
 func rules() map[string]rule {
 	all := map[string]rule{}
 	add := func(names string, r rule) {

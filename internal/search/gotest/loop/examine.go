@@ -16,13 +16,13 @@ type Sighting struct {
 	Ended
 	Mode Mode          // the mode in which Rate was measured
 	Rate settings.Rate // counts processes, not rounds
-	// Needs has a sentence for each condition without which the control runs have not had the failure.
+	// Needs has a sentence for each condition that the failure needs: control runs without that condition have passed.
 	Needs    []string
 	Artifact Artifact
 	Aside    account.Reason // why an Artifact is set aside
 }
 
-// An Artifact is a reason for which a failure is no flake of the test, but may follow from how the loop runs it.
+// An Artifact is a way in which the loop itself may have caused a failure, which is then not a flake of the test.
 type Artifact int
 
 // The artifacts.
@@ -58,8 +58,8 @@ func (s sample) isConstant() bool {
 	return s.Failed > 0 && s.Failed == s.Runs && slices.Min(s.rounds) == slices.Max(s.rounds)
 }
 
-// excludes reports whether clean, a number of processes that have all passed, is too high to be chance at the failure
-// rate of the sample.
+// excludes reports whether clean processes in a row are unlikely to pass by chance, given the failure rate of the
+// sample.
 func (s sample) excludes(clean int) bool {
 	return math.Pow(float64(s.Runs)/float64(s.Runs+clean), float64(s.Failed)) < risk
 }
@@ -113,7 +113,8 @@ func Examine(first Ended, m Mode, passed int, repeat Repeater, isSame func(Ended
 	return s
 }
 
-// compareRounds takes the first rounds of a sample as the control runs for a failure in a later round.
+// compareRounds checks whether every process of a sample fails in the same later round. The earlier rounds, which pass,
+// then serve as the control runs.
 func (s *Sighting) compareRounds(again sample) account.Outcome {
 	if again.Runs < 2 || !again.isConstant() || again.rounds[0] != s.Mode.Rounds {
 		return account.Stands
@@ -122,7 +123,8 @@ func (s *Sighting) compareRounds(again sample) account.Outcome {
 	return account.Gone
 }
 
-// tryAlone makes the control runs for a failure of processes that run side by side. The machine stays busy.
+// tryAlone makes the control runs for a failure of processes that ran side by side: it runs one process at a time,
+// while spinning keeps the CPUs busy.
 func (x examiner) tryAlone(s *Sighting, beside sample) account.Outcome {
 	alone := s.Mode
 	alone.Processes, alone.Spins = 1, true

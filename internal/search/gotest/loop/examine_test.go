@@ -12,7 +12,7 @@ import (
 
 func TestControlRunsTellFlakesFromArtifacts(t *testing.T) {
 	for name, c := range map[string]struct {
-		passed, round int // rounds before the first failing process, and its failing round
+		passed, round int // rounds that passed before the first failing process; the round in which it failed
 		fails         func(m Mode, process, round int) bool
 		artifact      Artifact
 		needs         string

@@ -24,8 +24,8 @@ const recordVersion = 1
 type Record struct {
 	Version int `json:"version"`
 	Mode
-	// Binary is the SHA-256 of the binary that has failed. Its copy in the user's cache is the control for a fix: a
-	// loop's rate depends on the machine and its load.
+	// Binary is the SHA-256 of the binary that has failed. A fix is compared with the copy of this binary in the user's
+	// cache, and not with the recorded rate, because a loop's rate depends on the machine and its load.
 	Binary string `json:"binary,omitempty"`
 }
 
@@ -85,7 +85,7 @@ func keptFolder() (string, error) {
 // maxKept is the number of binaries in the cache.
 const maxKept = 8
 
-// keep copies a binary to the cache, removes the oldest ones there, and returns its name.
+// keep copies a binary to the cache, removes the oldest binaries there, and returns the name of the copy.
 func keep(binary string) (name string, _ error) {
 	folder, noCache := keptFolder()
 	data, err := os.ReadFile(binary)

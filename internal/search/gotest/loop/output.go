@@ -88,7 +88,7 @@ func (t Test) readAborted(m Mode, output string, limit time.Duration) Ended {
 }
 
 // readSignaled is like Test.read, for a process that has died by a signal. That is a failure, as under go test. Only
-// SIGKILL may be the fault of the loop: the kernel sends it when its processes need too much memory.
+// SIGKILL may be the fault of the loop: the kernel sends it when the loop's processes need too much memory.
 func (t Test) readSignaled(m Mode, output string, signal syscall.Signal) Ended {
 	e := t.read(m, fmt.Sprintf("%ssignal: %v\n", output, signal), false)
 	isExit := e.Failure != nil && verdict.SymptomOf(e.Failure) == verdict.Exits

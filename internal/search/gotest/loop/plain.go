@@ -38,13 +38,14 @@ func (t Test) readPlain(output string, succeeded bool) (e Ended) {
 
 // HasPassed reports whether a top-level test has passed in a process of the plain run.
 func (e Ended) HasPassed(test string) bool {
-	if test == verdict.OutsideOfTests { // What follows the tests may depend on their success, as goleak does.
+	if test == verdict.OutsideOfTests { // A check after the tests, such as goleak, may run only if they pass.
 		return e.Failures == nil && e.Lost == ""
 	}
 	return strings.Contains(e.Output, "--- PASS: "+test+" (")
 }
 
-// readRefused returns the failures of a process of the plain run that has had a refusal, and whose exit code is lost.
+// readRefused returns the failures of a process of the plain run that was refused a write or a connection. The exit
+// code of such a process is not known.
 func (t Test) readRefused(output string, view sourcetree.View) Ended {
 	e := t.readPlain(view.UserPaths(output), false)
 	e.Failures = withoutExits(e.Failures)

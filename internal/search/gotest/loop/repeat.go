@@ -56,10 +56,10 @@ func (e Ended) Account() account.Account {
 	return account.OfAside(account.NotRun, 1)
 }
 
-// Run runs one process with a time limit. The error means that its end says nothing about the test.
+// Run runs one process with a time limit. An error means that the process says nothing about the test.
 //
-// The limit is enforced by a signal. -test.timeout keeps the default of go test, because a test can read its deadline.
-// A process of the plain run has only the limits of go test.
+// The limit is enforced by a signal. -test.timeout keeps the default value of go test, because a test can read its
+// deadline. A process of the plain run has only the limits of go test.
 func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (e Ended, _ error) {
 	if m.IsPlain() {
 		limit = t.timeout() + time.Minute
@@ -115,7 +115,9 @@ func (t Test) process(m Mode, limit time.Duration) group.Test {
 		Env:     []string{program.ReportVariable + "=1"},
 		Timeout: limit + 10*time.Second, // The test may catch the signal.
 	}
-	if !m.IsPlain() { // In that second, the goroutines that tests have left may still race.
+	// Skip the race detector's sleep of 1 s at exit. The plain run keeps it, because leftover goroutines may still race
+	// in that second.
+	if !m.IsPlain() {
 		process.Env = append(process.Env, "GORACE=atexit_sleep_ms=0")
 	}
 	if t.Log != "" {
@@ -141,8 +143,8 @@ const (
 	MaxProcesses = 64
 )
 
-// nextRounds returns the number of rounds for the next process. The number grows, to save process starts, and at a
-// limit returns to 1, because only a first round has the races of lazy initialization.
+// nextRounds returns the number of rounds for the next process. The number grows, to save process starts. At a limit it
+// returns to 1, because only the first round of a process can show races in lazy initialization.
 func nextRounds(rounds int, took time.Duration) int {
 	if took > longProcess || rounds >= maxRounds {
 		return 1
@@ -150,8 +152,8 @@ func nextRounds(rounds int, took time.Duration) int {
 	return 4 * rounds
 }
 
-// Repeat runs processes, each with a time limit, until more returns false for one. Processes that have begun are
-// finished and passed to more, too, because a failing run often takes longest. Calls of more do not overlap.
+// Repeat runs processes, each with a time limit, until more returns false for one of them. Processes that have begun
+// are finished and passed to more, too, because a failing run often takes longest. Calls of more do not overlap.
 func (t Test) Repeat(ctx context.Context, m Mode, limit time.Duration, more func(Ended) bool) (failed error) {
 	if m.Spins {
 		defer spin(ctx)()
@@ -200,7 +202,8 @@ type unfinishedError struct {
 
 func (e unfinishedError) Unwrap() error { return e.error }
 
-// Unfinished returns the processes that Repeat has started but not passed on, given its error, which may be nil.
+// Unfinished returns the account of the processes that Repeat has started but not passed to more. err is the error of
+// Repeat, and may be nil.
 func Unfinished(err error) account.Account {
 	e, _ := errors.AsType[unfinishedError](err)
 	return e.processes

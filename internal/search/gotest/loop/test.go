@@ -22,7 +22,7 @@ type Mode struct {
 	Race      bool `json:"race,omitempty"`
 	Rounds    int  `json:"rounds"`    // rounds per process; with 0, the number varies
 	Processes int  `json:"processes"` // the number of processes that run side by side
-	// WholePackage runs all tests of the package. The failures of the others do not count.
+	// WholePackage runs all tests of the package. Failures of the other tests do not count.
 	WholePackage bool     `json:"whole_package,omitempty"`
 	Short        bool     `json:"short,omitempty"`
 	Skip         string   `json:"skip,omitempty"`  // the value of -skip
@@ -39,7 +39,7 @@ type Test struct {
 	Name    string         // as go test prints it
 	Tags    string
 	Outside bool             // The test's processes are not isolated from real servers.
-	Tree    *sourcetree.Tree // limits their writes; may be nil
+	Tree    *sourcetree.Tree // limits where the test's processes may write; may be nil
 	Timeout time.Duration    // the value of -timeout; 0: the default of go test
 	Log     string           // the file for -test.testlogfile; may be empty
 

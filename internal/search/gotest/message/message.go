@@ -11,10 +11,10 @@ import (
 type Gist [][]string
 
 const (
-	// maxLines includes the error that testify prints below "Error Trace:" and "Error:".
+	// maxLines is large enough for the error that testify prints below "Error Trace:" and "Error:".
 	maxLines = 3
-	maxWords = 20  // of a line
-	maxBytes = 500 // of a line
+	maxWords = 20  // per line
+	maxBytes = 500 // per line
 )
 
 // Of returns the gist of a message.
@@ -42,7 +42,8 @@ func (g Gist) Differs(other Gist) bool {
 	return !slices.EqualFunc(g[:n], other[:n], slices.Equal)
 }
 
-// Wraps reports whether a message has all words of another one in their order, as a wrapped error has.
+// Wraps reports whether g has all words of inner in the same order, as an error has the words of an error that it
+// wraps.
 func (g Gist) Wraps(inner Gist) bool {
 	wanted := slices.Concat(inner...)
 	for _, word := range slices.Concat(g...) {

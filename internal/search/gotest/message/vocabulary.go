@@ -16,12 +16,13 @@ type Vocabulary struct{ text func() string }
 // VocabularyOf returns the vocabulary of an executable file, which it reads at the first use.
 func VocabularyOf(binary string) *Vocabulary {
 	return &Vocabulary{sync.OnceValue(func() string {
-		data, _ := os.ReadFile(binary) // Without the file, no word is taken for a value.
+		data, _ := os.ReadFile(binary) // If the file cannot be read, no word counts as a value.
 		return lettersIn(data)
 	})}
 }
 
-// lettersIn returns the runs of letters in the texts of a binary, each once. Machine code has only short texts.
+// lettersIn returns the distinct runs of letters in the strings of a binary. It skips short stretches of printable
+// bytes, which machine code has by chance.
 func lettersIn(binary []byte) string {
 	const minText = 12
 	var all strings.Builder
@@ -43,7 +44,8 @@ func lettersIn(binary []byte) string {
 
 func isNoLetter(r rune) bool { return !unicode.IsLetter(r) }
 
-// has reports whether the program has each part of a word. The linker joins strings without a separator.
+// has reports whether the program has each part of a word. It looks for substrings, because the linker joins strings
+// without a separator.
 func (v *Vocabulary) has(word string) bool {
 	return v == nil || v.text() == "" || !slices.ContainsFunc(strings.FieldsFunc(word, isNoLetter),
 		func(part string) bool { return !strings.Contains(v.text(), part) })

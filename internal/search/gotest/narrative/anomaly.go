@@ -12,13 +12,14 @@ import (
 )
 
 // Anomaly has the operations of a workload that contradict each other, and the faults and messages around the earliest
-// of them, by time.
+// of these operations. The events are ordered by time.
 type Anomaly []trace.Event
 
 // An Anomaly has at most this many messages from the beginning of its earliest operation, and as many from its end.
 const maxAnomalyMessages = 12
 
-// aftermath is how long after a failed operation its server is still followed. It may retry when its client has gone.
+// aftermath is how long after a failed operation the events of its server are still included. The server may retry
+// after its client has gone.
 const aftermath = 10 * time.Millisecond
 
 // withAnomaly returns a copy of a trace with the operations, the earliest first. The events of its Anomaly are marked

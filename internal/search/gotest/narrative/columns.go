@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// This file finds the columns that the message of a failure names in the text of statements. That only decides what a
-// report shows.
+// This file finds, in the text of SQL statements, the columns that the message of a failure names. The result affects
+// only what a report shows.
 
 var (
 	// listItem matches up to the next comma outside of a string.

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// MaxDelays is the largest number of delays that a report lists. More have not been reduced to those that matter.
+// MaxDelays is the largest number of delays that a report lists. A run with more delays has not been shrunk to the
+// delays that matter.
 const MaxDelays = 12
 
 // Delay describes where a goroutine is delayed.
@@ -51,7 +52,7 @@ type Caller struct {
 	Function string `json:"function"`
 }
 
-// InProduct reports whether the delay is in the product, or in a dependency that the test does not call by itself.
+// InProduct reports whether the delay is in the product, or in a dependency that the test does not call directly.
 func (d Delay) InProduct() bool {
 	return d.Origin == Product ||
 		d.Origin == Dependency && (len(d.Callers) == 0 || !gotest.IsTestFile(d.Callers[0].File))

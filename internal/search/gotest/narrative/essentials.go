@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// A rank says how much a step contributes to the explanation of a failure. Lower ranks contribute more.
+// A rank says how much a step contributes to the explanation of a failure. Lower ranks contribute more. A rival is an
+// operation that overtakes a delayed goroutine.
 type rank int
 
 const (
@@ -18,7 +19,8 @@ const (
 	background
 )
 
-// The short form of a report has the supporting steps up to maxEssential, and others up to minEssential.
+// The short form of a report takes steps in the order of their rank. It takes steps of any rank until it has
+// minEssential, and steps of rank supporting or lower until it has maxEssential. Decisive steps are always shown.
 const (
 	minEssential = 5
 	maxEssential = 7
@@ -39,7 +41,7 @@ func markEssential(steps []Step) []Step {
 }
 
 // Essentials returns the essential steps of a test with short names and notes. A step names its function only if its
-// goroutine was in another one before.
+// goroutine was in a different function before.
 func Essentials(steps []Step, test string) (short []Step) {
 	functions := map[string]string{}
 	for _, s := range steps {

@@ -35,8 +35,8 @@ func functionAt(stack []overlay.Frame, at overlay.Frame) string {
 	return functionName(at.Function)
 }
 
-// isWithinCall reports whether a point is a later operation on files in one call of the standard library, such as the
-// write of os.WriteFile. A sleep before that call would open another window.
+// isWithinCall reports whether a point is a file operation that is not the first in its call of the standard library,
+// such as the write in os.WriteFile. A sleep before the whole call would not reproduce a delay at that point.
 func (t narrator) isWithinCall(r overlay.Result, point overlay.Taken) bool {
 	if len(point.File) == 0 || point.File[0] == "open" {
 		return false

@@ -42,13 +42,13 @@ func (l Log) Bytes() []byte {
 	return b.Bytes()
 }
 
-// A report has the last lines of the nodes that have printed last.
+// A report shows the last maxTailLines lines of each of the maxTailNodes nodes that have printed most recently.
 const (
 	maxTailLines = 5
 	maxTailNodes = 5
 )
 
-// tail returns the last lines of each node up to a time, by node. It leaves out the node named except.
+// tail returns the last lines of each node up to a time, grouped by node. It leaves out the node named except.
 func (l Log) tail(until time.Duration, except string) Log {
 	var tail Log
 	lines := map[string]int{}

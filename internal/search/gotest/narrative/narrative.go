@@ -25,9 +25,11 @@ type Narrative struct {
 	Suspects []overlay.Taken
 	Passing  *Passing // nil until Compare is called
 	Notes    []string // what the test wanted from outside: "refused tcp 192.0.2.1:80"
-	// NoTimeout reports that Compare has found a race for which timers must fire, none of which is a timeout.
+	// NoTimeout reports that Compare has found a race that needs timers to fire, but that none of these timers is a
+	// timeout.
 	NoTimeout bool
-	// OwnTimer is the sleep or timeout of the test after which it checks too early, if Compare has found one.
+	// OwnTimer is the line of a sleep or timeout in the test after which the test checks its result too early. Compare
+	// sets it if it finds such a line.
 	OwnTimer gotest.Place
 	// Cluster is the run with its trace if the test has a cluster, and otherwise nil.
 	Cluster *explore.Answer

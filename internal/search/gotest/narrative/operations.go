@@ -49,9 +49,9 @@ func failsCheck(stack []overlay.Frame) bool {
 // pointID identifies a point in all runs of a test.
 type pointID struct{ goroutine, number uint32 }
 
-// operationsOf returns the log of a run with its stacks. A run with nodes has no log, so its events stand in for it.
-// Events name no objects, and a delayed operation is assumed to take place just before the next operation of its
-// goroutine.
+// operationsOf returns the log of a run with its stacks. A run with nodes has no log, so the log is derived from its
+// events. Events name no objects, and a delayed operation is assumed to take place just before the next operation of
+// its goroutine.
 func operationsOf(r overlay.Result) ([]shm.Operation, map[uint32]overlay.Taken) {
 	if len(r.Operations) > 0 {
 		return r.Operations, r.Stacks
@@ -78,7 +78,7 @@ func operationsOf(r overlay.Result) ([]shm.Operation, map[uint32]overlay.Taken) 
 	return append(operations, pending...), stacks
 }
 
-// passOf returns how often any goroutine had reached the operation of a point before, at the same line.
+// passOf returns how often goroutines had performed the point's operation at the point's line before this point.
 func (t narrator) passOf(r overlay.Result, point overlay.Taken) int {
 	_, at := t.Package.Site(point.Stack)
 	return passesAt(r, point, at)

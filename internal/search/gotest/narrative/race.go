@@ -6,7 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// These limits say how much of a race a report has.
+// These limits say how much of a race a report shows.
 const (
 	maxBefore = 2 // lines of the delayed goroutine before the delay
 	maxAfter  = 4 // lines after the delay
@@ -23,7 +23,7 @@ type race struct {
 	rivals        []int // indexes of events in with, the closest to the delay first
 }
 
-// view is a run with the index of the event at which the goroutine of a race reaches the point of the delay.
+// view is a run, together with the index of the event at which the race's goroutine reaches the point of the delay.
 type view struct {
 	*timeline
 	at int
@@ -87,8 +87,8 @@ type eventKey struct {
 func (e event) key() eventKey { return eventKey{e.goroutine, e.line()} }
 
 // conflicts finds the events of other goroutines, between the delay and the index end, that use an object which the
-// delayed goroutine uses near its delay. Each gets a distance from 1, which is lower the nearer that use is to the
-// delay.
+// delayed goroutine uses near its delay. It maps each event to the distance between that use and the delay; 1 is the
+// closest.
 func (v view) conflicts(end int) map[eventKey]int {
 	own := v.events[v.at]
 	after, before := v.around(own.goroutine, v.at, 1, maxNear), v.around(own.goroutine, v.at-1, -1, maxNear)

@@ -8,10 +8,10 @@ import (
 // These limits say how many events a report shows.
 const (
 	maxSteps  = 20 // Only delays and their rivals are shown beyond this limit.
-	fewSteps  = 10 // A report with fewer also gets events that share no object with the delayed goroutine.
+	fewSteps  = 10 // A report with fewer events also gets events that share no object with the delayed goroutine.
 	maxNew    = 4  // lines that the passing run never reaches
 	maxWaits  = 6  // waits that never end
-	maxCauses = 2  // lines of the test that lead to a rival
+	maxCauses = 2  // lines of the test that lead to a rival (an event that overtakes a delayed goroutine)
 	maxEnding = 3  // last lines of the goroutine that fails
 
 	maxClosestWaits = 3 // the latest waits, which the short form prefers
@@ -20,7 +20,7 @@ const (
 // selection chooses the events of a run that a report shows.
 type selection struct {
 	*timeline
-	end    int // Later events follow the failure.
+	end    int // the index of the first event after the failure
 	chosen map[int]bool
 	rivals map[int]bool // the events that overtake a delayed goroutine
 	causes map[int]bool // the events by which code of the test leads to a rival
@@ -49,7 +49,7 @@ func (s *selection) rankOf(at int) rank {
 	return background
 }
 
-// add chooses events until there are limit in all.
+// add chooses the given events, as long as fewer than limit events are chosen.
 func (s *selection) add(limit int, indexes ...int) {
 	for _, i := range indexes {
 		if i >= 0 && i < s.end && len(s.chosen) < limit {
@@ -91,7 +91,7 @@ func (s *selection) addContext(r race, v view) {
 }
 
 // addCauses chooses the events of the test's code that lead to the closest rival during the delay. It follows wake-ups
-// and sends backwards from the rival, and takes the latest such event of a goroutine.
+// and sends backwards from the rival, and takes from each goroutine the latest event in test code.
 func (s *selection) addCauses(r race) {
 	if r.with.timeline != s.timeline || len(r.rivals) == 0 {
 		return
@@ -122,7 +122,8 @@ func (s *selection) addCauses(r race) {
 	}
 }
 
-// addEnding chooses the last lines of the goroutine that fails, and what others did last with the same objects.
+// addEnding chooses the last n lines of the goroutine that fails, and the last events of other goroutines on the same
+// objects.
 func (s *selection) addEnding(goroutine uint32, n int) {
 	for k, i := range s.around(goroutine, s.end-1, -1, n) {
 		s.add(maxSteps, i)
@@ -133,7 +134,8 @@ func (s *selection) addEnding(goroutine uint32, n int) {
 	}
 }
 
-// influence returns the event of another goroutine that has woken an event, or has used its object last, or -1.
+// influence returns the index of the event of another goroutine that has affected the event at: the event that woke it,
+// or else the last conflicting use of its object. It returns -1 if there is none.
 func (s *selection) influence(at int) int {
 	e := s.events[at]
 	if e.phase == resumed {
@@ -147,8 +149,8 @@ func (s *selection) influence(at int) int {
 	return -1
 }
 
-// addWaits chooses the waits that begin before an index and never end, except those that the passing run has, too.
-// passing may be nil.
+// addWaits chooses the waits that begin before an index and never end, except those that also never end in the passing
+// run. passing may be nil.
 func (s *selection) addWaits(passing *timeline, before int) {
 	seen, waits := map[line]bool{}, 0
 	for _, i := range slices.Backward(slices.Sorted(maps.Values(s.last))) {

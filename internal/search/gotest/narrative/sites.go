@@ -40,14 +40,15 @@ func OwnFrame(p gotest.Package, stack []overlay.Frame) int {
 	return slices.IndexFunc(stack, func(f overlay.Frame) bool { return OriginOf(p, f.File).inModule() })
 }
 
-// site is the line by which a report names an operation: the innermost one of the module, or else of a dependency.
+// site is the line by which a report names an operation: the innermost line of the module on the stack, or else the
+// innermost line of a dependency.
 type site struct {
 	overlay.Frame
 	origin Origin
 	// caller is the line of the product that calls the function of the site, if there is one.
 	caller overlay.Frame
 	// inTest is the innermost line of a test file on the stack, if there is one. callback reports that the product or a
-	// dependency has called its function.
+	// dependency has called the function that contains this line.
 	inTest   overlay.Frame
 	callback bool
 	// called is the function that the line calls, or empty for an operation of the language.
@@ -60,11 +61,12 @@ type site struct {
 	fails bool
 	// incidental reports that the operation only guards the test's log or a sync.Pool, which decides no race.
 	incidental bool
-	// file is the operation on files, if it is one; see overlay.Taken.File.
+	// file describes the operation if it is a file operation; see overlay.Taken.File.
 	file []string
 }
 
-// siteOfPoint is siteOf with the point's files. For a stack that has only the standard library, it is a line there.
+// siteOfPoint is like siteOf, and adds the point's file operation. If the stack has only frames of the standard
+// library, the site is a line of that library.
 func (t narrator) siteOfPoint(point overlay.Taken) *site {
 	s := t.siteOf(point.Stack)
 	if s.File == "" {
@@ -104,7 +106,7 @@ func (t narrator) siteOf(stack []overlay.Frame) *site {
 type line struct {
 	file   string
 	number int
-	// operation tells apart the operations on files that one line has, such as "open" and "write" in os.WriteFile.
+	// operation tells apart several file operations at one line, such as "open" and "write" in os.WriteFile.
 	operation string
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Statements is what the databases of a cluster were asked, as far as it matters for a failure.
+// Statements has the statements that the databases of a cluster received, as far as they matter for a failure.
 type Statements struct {
 	Anomaly dbwire.AnomalyKind `json:"anomaly,omitempty"` // the anomaly that some of the statements seem to form
 	Shown   []Statement        `json:"shown"`             // ordered by time
@@ -26,7 +26,7 @@ type Statements struct {
 	// OfRequests has all statements if the run has concurrent requests, ordered by time.
 	OfRequests []Statement `json:"-"`
 
-	narrow bool // Results follow their statements at once, so that one long statement does not widen all rows.
+	narrow bool // Results are not aligned in a column, so that one long statement does not widen all rows.
 }
 
 // Statement is an SQL statement or a Redis command.
@@ -98,8 +98,9 @@ func withRacingPair(all []*dbwire.Transaction, pair []*dbwire.Statement, senders
 	return marked
 }
 
-// withFewerStatements returns transactions that fit into a report, if leaving out statements achieves that. Each keeps
-// its first and last statement, those that have failed, and those that conflict with another transaction.
+// withFewerStatements returns transactions that fit into a report, if leaving out statements achieves that. Each
+// transaction keeps its first and last statement, and the statements that have failed or conflict with another
+// transaction.
 func withFewerStatements(all []*dbwire.Transaction) (shorter []*dbwire.Transaction) {
 	count := 0
 	for _, tx := range all {
@@ -133,7 +134,8 @@ func statementsOf(tx *dbwire.Transaction, client string, senders map[moment]gote
 	return all
 }
 
-// outcome returns the result with what else has happened. It is empty if it would repeat the text, as for COMMIT.
+// outcome returns the statement's result, with remarks such as a wait or a lost reply. It is empty if it would only
+// repeat the statement's text, as for COMMIT.
 func (s Statement) outcome() string {
 	_, result := s.shortened()
 	result = cmp.Or(result, "no reply")
@@ -167,7 +169,7 @@ var ofDockerClient = regexp.MustCompile(`(🐳|✅|🔔|🚫) (\w+ )?[cC]ontaine
 	`^(Server Version|API Version|Operating System|Total Memory|Testcontainers for Go Version|Resolved Docker [\w ]+|` +
 	`Test (Session|Process)ID):`)
 
-// testLog returns the last lines of a test's output, without those that the message of its failure has.
+// testLog returns the last lines of a test's output, without the lines that the failure's message already has.
 func testLog(output, message string) (lines []string) {
 	for line := range strings.Lines(gotest.WithoutColors(output)) {
 		line = strings.TrimSpace(line)
@@ -188,7 +190,7 @@ type moment struct {
 	at   time.Duration
 }
 
-// sendersOf returns the lines that have sent requests. A goroutine of a library has none.
+// sendersOf returns the source line that has sent each request. It omits a request whose stack has only library code.
 func sendersOf(p gotest.Package, guests []overlay.Guest) map[moment]gotest.Place {
 	places := map[moment]gotest.Place{}
 	for _, g := range guests {
@@ -233,10 +235,10 @@ func disruptionsOf(r overlay.Result) (hits []disruption) {
 	return hits
 }
 
-// clientNames returns a name for the sender of each transaction, keyed by the moment at which the transaction begins.
-// Where no request is known, a client's senders to one server are numbered. A sender is a goroutine, whichever
-// connections of a pool it gets. It is a connection if the goroutine is not known, or has two transactions open at
-// once.
+// clientNames returns a name for the sender of each transaction, keyed by the moment at which the transaction begins. A
+// transaction of a known request is named after that request. Otherwise the senders of each client to each server are
+// numbered. A sender is a goroutine, whichever connections of a pool it gets. The sender is the connection itself if
+// the goroutine is not known, or has two transactions open at once.
 func clientNames(all []*dbwire.Transaction) map[moment]string {
 	type sender struct {
 		goroutine uint32
@@ -332,7 +334,7 @@ func shorten(text string, width int) string {
 	return string(runes[:width/2]) + "…" + string(runes[len(runes)-width/2+1:])
 }
 
-// Print lists what the databases were asked. It prints nothing for nil.
+// Print lists the statements that the databases received. It prints nothing for nil.
 func (all *Statements) Print(b *strings.Builder) {
 	if all == nil {
 		return

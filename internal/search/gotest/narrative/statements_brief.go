@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// IsSilent reports whether the statements show no cause of the failure. That is so for nil.
+// IsSilent reports whether the statements show no cause of the failure. It is true for nil.
 func (all *Statements) IsSilent() bool {
 	return all == nil || all.Anomaly == "" && len(all.OfRequests) == 0
 }

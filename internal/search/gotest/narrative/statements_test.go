@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// redisRun returns a run in which app sends a command each millisecond. One that ends in "!" gets no reply.
+// redisRun returns a run in which app sends a command each millisecond. A command that ends in "!" gets no reply.
 func redisRun(commands ...string) overlay.Result {
 	g, r := overlay.Guest{Node: "cache", Program: "Redis", Version: "7.0.15", Protocol: "redis"}, overlay.Result{}
 	for i, command := range commands {
@@ -83,8 +83,9 @@ func wire(kind, body string) string {
 	return string(binary.BigEndian.AppendUint32([]byte(kind), uint32(4+len(body)))) + body
 }
 
-// pooledRun returns a run of lines such as "1 UPDATE ...": a goroutine of app, and a statement that affects one row.
-// They take turns on two connections that were opened while reports were muted.
+// pooledRun returns a run that is described by lines such as "1 UPDATE ...". Each line has the number of a goroutine of
+// app, and a statement that affects one row. The statements alternate between two connections that were opened while
+// reports were muted.
 func pooledRun(lines ...string) overlay.Result {
 	g, r := overlay.Guest{Node: "db", Protocol: "postgres"}, overlay.Result{}
 	exchange := func(s overlay.Segment, request, reply string) {

@@ -19,10 +19,11 @@ import (
 type Step struct {
 	Goroutine string `json:"goroutine"`
 	gotest.Place
-	Function string   `json:"function,omitempty"`
-	Origin   Origin   `json:"origin,omitempty"` // of the code that operates, which may be a wrapper below the line
-	Mark     Mark     `json:"mark,omitempty"`
-	Notes    []string `json:"notes,omitempty"` // the function of the line, and what happens there: "woken by worker"
+	Function string `json:"function,omitempty"`
+	// Of the code that performs the operation, which may be a wrapper that the line calls.
+	Origin Origin   `json:"origin,omitempty"`
+	Mark   Mark     `json:"mark,omitempty"`
+	Notes  []string `json:"notes,omitempty"` // the function of the line, and what happens there: "woken by worker"
 	// FileOperation is what the step does with a file, and its path: "write $TMPDIR/a".
 	FileOperation string `json:"file_operation,omitempty"`
 	// Essential reports that the short form of a report shows the step.
@@ -33,10 +34,10 @@ type Step struct {
 	obvious bool     // see isObvious
 }
 
-// Mark is the part that a step has in a failure.
+// Mark is the role of a step in a failure.
 type Mark string
 
-// The marks. A step that has several gets the last one.
+// The marks. If several marks apply to a step, it gets the one that is listed last.
 const (
 	Overtakes Mark = "overtakes"
 	Stuck     Mark = "still waits"
@@ -54,7 +55,7 @@ const (
 	wokenBy    = "woken by "
 )
 
-// storyteller turns the chosen events of a failing run, and of a passing one, into steps.
+// storyteller turns the chosen events of a failing run, and of a passing run, into the steps of a report.
 type storyteller struct {
 	narrator
 	names  map[uint32]string
@@ -162,8 +163,8 @@ func (t storyteller) passingSteps(l *timeline, races []race) []Step {
 	return t.steps(s, 0)
 }
 
-// failure returns the goroutine that fails, and the number of events before that. The goroutine is 0 if the failure is
-// not in a single goroutine, or if that is not known.
+// failure returns the goroutine that fails, and the number of events before the failure. The goroutine is 0 if the
+// failure is not in a single goroutine, or if the goroutine is not known.
 func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
 	end = len(l.events)
 	if f == nil || f.Invariant || l.running == 0 {
@@ -175,7 +176,7 @@ func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
 			return l.failed, l.failedAt
 		}
 	case verdict.Panics, verdict.FatalError, verdict.Exits:
-		// Skip the calls that run deferred during a panic: they are its effect, not its cause.
+		// Skip the deferred calls that run during a panic: they are its effect, not its cause.
 		for i := end - 1; i >= 0; i-- {
 			if e := l.events[i]; e.goroutine == l.running {
 				if !e.panicking {
@@ -242,7 +243,7 @@ func (t storyteller) steps(s *selection, stuckBefore int) []Step {
 	return steps
 }
 
-// step describes an event. stuck says that a wait that never ends is worth a note. It is not ok if the event only
+// step describes an event. stuck says that a wait that never ends should get a note. It is not ok if the event only
 // evaluates an operand of a select statement, and has no part in the race.
 func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 	e, point := s.events[at], s.stacks[s.events[at].stack]
@@ -309,7 +310,7 @@ func (t storyteller) isObvious(function, goroutine string) bool {
 	return function == "" || outer == t.Name || strings.HasSuffix("."+name, "."+function)
 }
 
-// libraryOperation says by which operation the library that a line calls synchronises.
+// libraryOperation names the synchronisation operation inside the library that the event's line calls.
 func libraryOperation(e event) string {
 	operation := "a channel operation"
 	if e.primitive != "" {
@@ -328,8 +329,9 @@ func (t storyteller) wokenBy(e event) string {
 	return "woken"
 }
 
-// placeOfEvent returns the line of an event. For a select statement it is the chosen case, or lists all cases.
-// operand reports that the event only evaluates the expression of a case, which says nothing about the choice.
+// placeOfEvent returns the line of an event. For a select statement it returns the chosen case if that is known, and
+// otherwise a list of all cases. operand reports that the event only evaluates the expression of a case, which says
+// nothing about the choice.
 func (t storyteller) placeOfEvent(e event) (_ gotest.Place, operand bool) {
 	place := t.Package.Place(t.source, e.called, e.Frame)
 	atCase := strings.HasPrefix(place.Text, "case ")

@@ -19,7 +19,7 @@ type script struct {
 	points map[uint32]uint32
 }
 
-// lock adds a lock of an object, below lines of files. The innermost line comes first.
+// lock adds an operation that locks an object. lines is its stack, the innermost frame first.
 func (s *script) lock(action shm.Action, goroutine uint32, object uint64, lines ...overlay.Frame) {
 	if s.points == nil {
 		s.points, s.Stacks = map[uint32]uint32{}, map[uint32]overlay.Taken{}
@@ -50,7 +50,7 @@ func listed(steps []Step) (lines []string) {
 	return lines
 }
 
-// The reader never continues in the failing run, so only the passing one shows which lock it would have taken.
+// The reader never continues in the failing run, so only the passing run shows which lock it would have taken.
 func TestRivalIsFoundAmongTheStepsOfAPollingLibrary(t *testing.T) {
 	const reader, poller, closer = 1, 2, 3
 	library := func(function string, line int) overlay.Frame {
@@ -86,7 +86,7 @@ func TestOriginOfFiles(t *testing.T) {
 	}
 }
 
-// channel adds an operation of the language on a channel.
+// channel adds a built-in channel operation.
 func (s *script) channel(goroutine uint32, object uint64, lines ...overlay.Frame) {
 	s.lock(shm.Performs, goroutine, object, lines...)
 	s.Stacks[uint32(lines[len(lines)-1].Line)] = overlay.Taken{Stack: lines}

@@ -18,7 +18,7 @@ type event struct {
 	blocks       bool  // The event ends with the goroutine waiting.
 	closed       bool  // The channel is closed.
 	panicking    bool  // The event is in a deferred call during a panic.
-	selected     bool  // A select statement has ended, with the case chosen.
+	selected     bool  // A select statement has ended; the field chosen has its case.
 	chosen       int32 // See shm.Operation.Case.
 	// following is the stack of the next operation of the goroutine, even if that has no event.
 	following []overlay.Frame
@@ -33,7 +33,7 @@ type phase int
 
 const (
 	performed phase = iota
-	delayed         // The goroutine is delayed at the operation. Another event performs it.
+	delayed         // The goroutine is delayed at the operation. A later event performs the operation.
 	resumed         // The goroutine has waited, and continues.
 )
 
@@ -47,7 +47,8 @@ type use struct {
 // maxUses is the number of objects that an event remembers.
 const maxUses = 16
 
-// conflicts reports whether the order of two events can matter, because they share an object and not both only read it.
+// conflicts reports whether the order of two events can matter, because they share an object and at least one of them
+// writes it.
 func (e event) conflicts(other event) bool {
 	return slices.ContainsFunc(e.uses, func(a use) bool {
 		return slices.ContainsFunc(other.uses, func(b use) bool {
@@ -71,7 +72,7 @@ func (e *event) addUses(o shm.Operation, sent map[uint64]bool) {
 	}
 }
 
-// sentOn returns the channels on which a run sends, among other objects that it writes.
+// sentOn returns the objects that a run writes, which include the channels on which it sends.
 func sentOn(operations []shm.Operation) map[uint64]bool {
 	sent := map[uint64]bool{}
 	for _, o := range operations {
@@ -83,14 +84,15 @@ func sentOn(operations []shm.Operation) map[uint64]bool {
 	return sent
 }
 
-// timeline is a run as the events at lines of the program.
+// timeline represents a run as a sequence of events at lines of the program.
 type timeline struct {
 	events  []event
 	stacks  map[uint32]overlay.Taken
 	sent    map[uint64]bool
 	last    map[uint32]int // index of the last event of each goroutine
 	running uint32         // the goroutine that ran last
-	// failedAt is the number of events before the first failed check, and failed its goroutine, or 0 if there is none.
+	// failedAt is the number of events before the first failed check. failed is the goroutine of that check, or 0 if no
+	// check has failed.
 	failedAt int
 	failed   uint32
 }
@@ -196,7 +198,7 @@ func (l *timeline) choose(o shm.Operation) {
 }
 
 // around returns up to n events of a goroutine from an index on, forwards if step is 1 and backwards if it is -1. It
-// takes each line once, and no unlocks.
+// takes each line only once, and skips unlocks.
 func (l *timeline) around(goroutine uint32, from, step, n int) (indexes []int) {
 	seen := map[line]bool{}
 	for i := from; i >= 0 && i < len(l.events) && len(indexes) < n; i += step {

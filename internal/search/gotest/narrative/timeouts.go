@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// timerWait identifies a wait that a timer has ended, in all runs.
+// timerWait identifies, across the runs of a test, a wait that a timer has ended.
 type timerWait struct {
 	eventKey       // without a line if the timer has started the goroutine, as the timer of a context does
 	chosen   int32 // the case of a select statement

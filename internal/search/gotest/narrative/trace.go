@@ -103,11 +103,11 @@ func withFewerLogs(events []trace.Event) []trace.Event {
 	return kept
 }
 
-// inOrder sorts the events of several nodes by time, and numbers them again. The windows of nodes overlap, so each
-// event gets the highest step number so far. An event other than the end of a message gets the last message that its
-// node received as its cause.
+// inOrder sorts the events of several nodes by time, and numbers them again. Nodes run in overlapping time windows, so
+// their step numbers are out of order; each event gets the highest step number so far. An event other than the end of a
+// message gets the last message that its node received as its cause.
 func inOrder(events []trace.Event) []trace.Event {
-	rank := func(e trace.Event) int { // A fault precedes what it does.
+	rank := func(e trace.Event) int { // At the same time, a fault precedes its effects.
 		if e.Kind == trace.Fault {
 			return 0
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// departure is the moment at which something has left a node for another one.
+// departure identifies a message between two nodes by the moment at which it was sent.
 type departure struct {
 	from, to string
 	at       time.Duration
@@ -40,7 +40,8 @@ func deliveriesOf(events []trace.Event) deliveries {
 var probe = regexp.MustCompile(
 	`(?i)^(;|ping|select 1;?|info replication|sentinel master \S+|.* AS ` + dbwire.ProbeColumn + `.*|)$`)
 
-// transactionsOf returns the transactions of a server, by their beginning, without the muted ones.
+// transactionsOf returns the transactions of a server in the order in which they began. It omits those that were sent
+// while reports were muted.
 func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	log := dbwire.Log{Database: db.Of(g.Protocol), Server: g.Node, Isolation: g.Isolation}
 	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}
@@ -79,7 +80,8 @@ func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	})
 }
 
-// transactionsBefore returns the transactions that have begun until a failure, in the latest cluster that has some.
+// transactionsBefore returns the transactions that began no later than a failure. If the test has several clusters, it
+// uses the latest cluster that has any.
 func transactionsBefore(failure time.Duration, guests []overlay.Guest, d deliveries) (all []*dbwire.Transaction) {
 	cluster := -1
 	for _, g := range guests {
@@ -156,7 +158,8 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 }
 
 // withLastWrites adds to selected the last transaction that changed each table named at the end of the failure's key,
-// unless a writer of that table is already selected. An anomaly may explain only some of the tables with wrong data.
+// unless a writer of that table is already selected. This is needed because an anomaly may explain only some of the
+// tables with wrong data.
 func withLastWrites(selected, all []*dbwire.Transaction, key string) []*dbwire.Transaction {
 	words := wordsOf(key[strings.LastIndex(key, ":")+1:])
 	for _, table := range words {
@@ -181,7 +184,8 @@ func withLastWrites(selected, all []*dbwire.Transaction, key string) []*dbwire.T
 	return selected
 }
 
-// writesNamedColumn reports whether a transaction writes a table and one of its columns that are both among some words.
+// writesNamedColumn reports whether a transaction writes a column such that words has the names of both the column and
+// its table.
 func writesNamedColumn(t *dbwire.Transaction, words []string) bool {
 	return slices.ContainsFunc(t.Statements, func(s *dbwire.Statement) bool {
 		_, named := namedColumns(s.Text, words)
@@ -251,7 +255,8 @@ var namePattern = regexp.MustCompile(`[\pL\d_]+`)
 
 var quotedPattern = regexp.MustCompile(`'[^']*'`)
 
-// valuesOf returns the keys among the strings of a transaction, and among the arguments of its commands.
+// valuesOf returns the words that may be keys of rows, from the string literals of a transaction and from the arguments
+// of its commands.
 func valuesOf(t *dbwire.Transaction) (values []string) {
 	for _, s := range t.Statements {
 		text := strings.Join(quotedPattern.FindAllString(s.Text, -1), " ")

@@ -12,12 +12,13 @@ import (
 // A Timeout is the end of a sleep, a poll or another wait by its timer.
 type Timeout struct {
 	Stack []overlay.Frame // the frames of the module, the innermost first; never empty
-	// Delayed is 0 unless a goroutine is delayed at that moment. Then it is how long the run has had delays so far.
+	// Delayed is 0 unless a goroutine is delayed when the timer fires. In that case it is the total time for which the
+	// run has had a delayed goroutine so far.
 	Delayed time.Duration
 }
 
-// Timeouts returns the timeouts that precede the first failed check of a run with a log of operations, up to the last
-// one during a delay.
+// Timeouts returns the timeouts that precede the first failed check of a run. The run must have a log of operations.
+// The result ends with the last timeout that fires during a delay.
 func Timeouts(p gotest.Package, r overlay.Result) (all []Timeout) {
 	isDelayed, blockedAt, ofTimer := map[uint32]bool{}, map[uint32]uint32{}, map[uint32]bool{}
 	now, delayed := uint64(0), time.Duration(0)
@@ -47,7 +48,8 @@ func Timeouts(p gotest.Package, r overlay.Result) (all []Timeout) {
 			isDelayed[g] = true
 		case o.Action == shm.Performs:
 			delete(isDelayed, g)
-			ofTimer[g] = ofTimer[g] && !add(o.Stack) // A function of time.AfterFunc is known by its first operation.
+			// The first operation of a function of time.AfterFunc gives its stack.
+			ofTimer[g] = ofTimer[g] && !add(o.Stack)
 		case o.Action == shm.Blocks:
 			blockedAt[g] = o.Stack
 		case o.Action != shm.IsWoken, isDelayed[g]:

@@ -14,13 +14,13 @@ import (
 )
 
 // A line of a logger or of a thin wrapper is the same for all callers, so it tells a reader nothing about a race.
-// Reports show the caller's line instead. That changes no delay and no key.
+// Reports show the caller's line instead. That affects neither the delays nor the key of a failure.
 
-// logs matches the functions of a logger. A type that is named Log is often a write-ahead log.
+// logs matches the functions of a logger. It ignores a type that is named just Log, which is often a write-ahead log.
 var logs = regexp.MustCompile(`(?i)logger\.\w+$|(^|\.)((debug|info|warn|warning|trace|log|print)(f|ln|w)?|errorf)$`)
 
-// shownFrame returns the frame at which a report shows an operation at another frame of a stack, and the function that
-// the shown frame calls. callee is empty if both frames are the same.
+// shownFrame takes the frame at of an operation. It returns the frame of the same stack that a report shows instead,
+// and the function that the shown frame calls. callee is empty if both frames are the same.
 func (t storyteller) shownFrame(stack []overlay.Frame, at overlay.Frame) (shown overlay.Frame, callee string) {
 	first := slices.Index(stack, at)
 	if first < 0 || !OriginOf(t.Package, at.File).inModule() {

@@ -96,7 +96,7 @@ func TestOnlyTheStepsOfTheRaceAreEssential(t *testing.T) {
 	require.Greater(t, len(steps), maxEssential)
 }
 
-func TestEssentialStatementsAreThoseOfTheFailure(t *testing.T) {
+func TestOnlyStatementsRelatedToTheFailureAreEssential(t *testing.T) {
 	all := &Statements{Total: 9}
 	for _, text := range []string{"BEGIN", "SELECT FROM accounts", "UPDATE visits", "DELETE", "SELECT 1", "COMMIT"} {
 		s := Statement{Text: text, Result: "OK", Lost: text == "DELETE", message: "table accounts"}

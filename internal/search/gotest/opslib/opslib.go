@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Add returns an overlay with the library, and with test files that import it, by their paths.
+// Add returns an overlay with the library, and with the given test files that import it. tests maps paths to sources.
 func Add(o overlay.Overlay, tests map[string][]byte, scratch string) (overlay.Overlay, error) {
 	files, err := libraryFiles(o.Toolchain.Root)
 	if err != nil {
@@ -54,8 +54,8 @@ var library = []string{
 	"internal/base/textfmt", "internal/simlib/findings/account",
 }
 
-// libraryFiles returns the library as packages of a toolchain's standard library. There every module can import it,
-// whatever its go.mod, its workspace and its vendor folder have, and all share one compilation.
+// libraryFiles returns the library as packages of a toolchain's standard library. There, every module can import it,
+// regardless of its go.mod, workspace and vendor folder, and all modules share one compilation.
 func libraryFiles(goRoot string) (map[string][]byte, error) {
 	source := windtunnel.DriverSource()
 	files := map[string][]byte{}

@@ -20,9 +20,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
 )
 
-// The go command cannot run a test behind the firewall, so its cache is of no use here. This cache has its method: the
-// test binary logs the variables and the files that it reads, and a pass holds while the binary, its flags, these
-// variables, and those of the files that are in its module stay the same. See go help test.
+// The go command cannot run a test behind the firewall, so its test cache is of no use here. This cache uses the same
+// method: the test binary logs the environment variables and the files that it reads. A pass stays valid while the
+// binary, its flags, these variables, and the logged files within its module stay the same. See go help test.
 
 // A cache has the latest pass of each package for each set of flags. A nil cache has none, and stores none.
 type cache struct {
@@ -50,7 +50,7 @@ type pass struct {
 	Binary string    `json:"binary"` // its SHA-256
 	Began  time.Time `json:"began"`
 	Inputs []input   `json:"inputs"`
-	State  string    `json:"state"` // a hash of the inputs, so that the file has no value of a variable
+	State  string    `json:"state"` // a hash of the inputs, so that the file reveals no variable's value
 }
 
 // input is a line of the log of a test binary.
@@ -93,8 +93,8 @@ func (e entry) hasPassed() bool {
 // timeGranularity is how much earlier than a write the modification time of its file may be.
 const timeGranularity = 2 * time.Second
 
-// store records the pass of a process, given the path of its log and its sourcetree.View.UserPaths. It stores nothing
-// if an input may have changed since the process began. An error only means that the package runs again.
+// store records the pass of a process, given the path of its log, and the method UserPaths of its sourcetree.View. It
+// stores nothing if an input may have changed since the process began. An error only means that the package runs again.
 func (e entry) store(log string, userPaths func(string) string, began time.Time) {
 	text, _ := os.ReadFile(log) // A TestMain that runs no tests writes no log.
 	inputs, ok := parseLog(string(text), e.pkg, userPaths)
@@ -115,7 +115,7 @@ func parseLog(log string, p gotest.Package, userPaths func(string) string) (inpu
 		return nil, false
 	}
 	folder := p.Folder
-	inputs = []input{{"getenv", "GODEBUG"}, {"getenv", "GOMAXPROCS"}} // The runtime reads these without the log.
+	inputs = []input{{"getenv", "GODEBUG"}, {"getenv", "GOMAXPROCS"}} // The runtime reads these without logging them.
 	for line := range strings.Lines(lines) {
 		operation, name, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		switch operation {
@@ -143,7 +143,8 @@ func parseLog(log string, p gotest.Package, userPaths func(string) string) (inpu
 	return slices.Compact(inputs), true
 }
 
-// isWithin reports whether a path is a folder or lies below it. The path of a private copy has no links.
+// isWithin reports whether a path is a folder or lies below it. It also tries the folder with its symbolic links
+// resolved, because the paths in a private copy of the source tree have that form.
 func isWithin(folder, path string) bool {
 	resolved, _ := filepath.EvalSymlinks(folder)
 	return slices.ContainsFunc([]string{folder, resolved}, func(folder string) bool {

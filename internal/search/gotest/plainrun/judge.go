@@ -23,7 +23,7 @@ func (r *Runner) Judge(ctx context.Context, run *Run, f Failure) (_ account.Reas
 	if reason != "" {
 		return reason, errors.New(string(reason))
 	}
-	// The test alone shows whether its isolation matters, and not only that of another test.
+	// Run the test by itself, so that the isolation of another test in its process is not blamed for the failure.
 	alone := run.alone(ctx, f, true)
 	switch cause := alone.isolation(ctx); {
 	case alone.outcomeFor(f.TestFailure) != account.Gone && cause != nil:
@@ -34,14 +34,15 @@ func (r *Runner) Judge(ctx context.Context, run *Run, f Failure) (_ account.Reas
 	reason = account.Decide(account.Facts{OwnNetwork: !run.Test.Outside}, func(account.Control) account.Outcome {
 		return run.compareNetworks(ctx, f)
 	})
-	// Private folders would cause a failure each time.
+	// If the private copies of folders were the cause, the failure would occur in every run.
 	if reason == "" && f.process.View.IsPrivate() && run.repeat(ctx, f) == account.Stands {
 		return account.Unconfirmed, errPrivate
 	}
 	return reason, nil
 }
 
-// alone runs only the test of a failure, in a network namespace or with the interfaces and the ports of the machine.
+// alone runs only the test of a failure. With sharesNetwork, it uses the interfaces and ports of the machine, and
+// otherwise a network namespace.
 func (r *Run) alone(ctx context.Context, f Failure, sharesNetwork bool) *process {
 	test, m := r.Test, f.Mode()
 	test.SharesNetwork = sharesNetwork
@@ -52,7 +53,7 @@ func (r *Run) alone(ctx context.Context, f Failure, sharesNetwork bool) *process
 }
 
 // networkRounds is the number of pairs of runs that show that a namespace causes a failure. A test that fails at random
-// shows the same with a probability of at most 0.1 %.
+// gives the same results with a probability of at most 0.1 %.
 const networkRounds = 5
 
 // compareNetworks returns Gone if a test always fails in a namespace, and always passes in the machine's network.
@@ -109,7 +110,7 @@ type obstacle struct {
 	reason account.Reason
 }
 
-// isolation returns how the process has differed from one of go test, or nil.
+// isolation returns how the isolation has made the process differ from a process of go test, or nil.
 func (p *process) isolation(ctx context.Context) *obstacle {
 	switch {
 	case p.err != nil:

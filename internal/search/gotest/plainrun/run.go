@@ -38,13 +38,13 @@ type Failure struct {
 // Mode returns how the process with the failure was run.
 func (f Failure) Mode() loop.Mode { return f.process.mode }
 
-// A process is a process of a run that has ended.
+// A process is an ended process of a plain run.
 type process struct {
 	loop.Ended
 	mode    loop.Mode
 	err     error    // see loop.Test.Run
 	repeat  *process // the next process with the same mode; nil until a failure needs it
-	earlier int      // the number of processes that this process repeats
+	earlier int      // the number of earlier processes with the same mode
 }
 
 func start(ctx context.Context, test loop.Test, m loop.Mode) *process {
@@ -55,7 +55,7 @@ func start(ctx context.Context, test loop.Test, m loop.Mode) *process {
 	return &process{Ended: ended, mode: m, err: err}
 }
 
-// maxEarlyEnds is the number of tests that may end their processes before the other tests are given up.
+// maxEarlyEnds is how many tests may terminate their process, as by a crash, before the remaining tests are given up.
 const maxEarlyEnds = 5
 
 // runAll runs all tests, and returns the first process. If a test ends its process, the others run again without it,

@@ -25,7 +25,7 @@ import (
 
 // Options has the flags of go test that concern only the plain run.
 type Options struct {
-	Timeout time.Duration // of each package; 0: the default of go test
+	Timeout time.Duration // for each package; 0 means the default of go test
 	NoCache bool          // as -count=1
 	NoVet   bool          // as -vet=off
 }
@@ -69,7 +69,7 @@ func Open(ctx context.Context, c Config) (_ *Runner, err error) {
 	if !c.NoCache && defaults.Value("count") == "" && len(c.Mode.Args) == 0 {
 		r.cache = openCache(ctx, filepath.Join(c.Cache, "passed"))
 	}
-	// This also compiles what the parallel builds of all packages would otherwise each compile.
+	// This probe also compiles the shared packages once, which the parallel builds would otherwise each compile.
 	probe := slices.Concat([]string{"build"}, r.withOverlay(r.flags(true)), []string{"runtime/race", "testing"})
 	if out, err := r.overlay.Command(ctx, ".", probe...).CombinedOutput(); err != nil {
 		r.NoDetector = errors.New(gotest.LastLines(cmp.Or(string(out), err.Error()), 1))
@@ -121,7 +121,8 @@ func (r *Runner) BuildUntested(ctx context.Context, paths []string) error {
 	return r.compile(ctx, ".", os.DevNull, paths...)
 }
 
-// Build returns the runs of packages, which Start makes. each calls do(0) to do(n-1), and may do so concurrently.
+// Build builds packages, and returns their runs for Start. The function each must call do(0) to do(n-1), and may do so
+// concurrently.
 func (r *Runner) Build(ctx context.Context, packages []gotest.Package, each func(n int, do func(int))) []*Run {
 	c := r.config
 	recipe := binaries.Recipe{Overlay: r.overlay, Flags: r.flags(c.Mode.Race), Tests: true, Vetted: !c.NoVet}
@@ -174,7 +175,7 @@ func (r *Runner) Start(ctx context.Context, runs []*Run) {
 }
 
 // Await waits until all runs have ended, or until none has ended for the time patience, unless that is 0. It returns
-// the runs that have ended, in their order. The caller may use only these.
+// the runs that have ended, in their order. The caller must not use the other runs.
 func (r *Runner) Await(patience time.Duration) []*Run {
 	for isQuiet := false; len(r.ended) < len(r.started) && !isQuiet; {
 		var quiet <-chan time.Time

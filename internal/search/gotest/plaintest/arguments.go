@@ -91,7 +91,7 @@ func (w *writer) context(choice int) string {
 	return "context.Background()"
 }
 
-// functionLiteral returns a function that returns zero values, perhaps after a while.
+// functionLiteral returns the source of a function that returns zero values, perhaps after a sleep.
 func (w *writer) functionLiteral(s *types.Signature, choice int) (string, error) {
 	var results []string
 	for result := range s.Results().Variables() {

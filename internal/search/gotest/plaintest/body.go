@@ -46,7 +46,7 @@ type writer struct {
 const ownNames = "before cancel end g got n possible ready release results returned " +
 	"atomic context errors fmt runtime sort strings time"
 
-// free returns a name like the given one that nothing in the file has.
+// free returns a variant of name that is not yet used in the file.
 func (w *writer) free(name string) string {
 	if w.taken == nil {
 		w.taken = map[string]bool{endedContext: true, endingContext: true}
@@ -294,7 +294,7 @@ func (w *writer) limit() time.Duration {
 	return maxCall + w.Specification.Took.Truncate(time.Second)
 }
 
-// statement writes a call. target gets its results as text, unless it is empty.
+// statement writes a call. The call's results are assigned to target as text, unless target is empty.
 func (w *writer) statement(b *strings.Builder, c *call, target string) {
 	text := w.callText(c)
 	needed := slices.ContainsFunc(c.results, func(name string) bool { return name != "" })

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// operation is an argument of Check that is called.
+// operation is a function that the test passes to ops.Check, and that programs call.
 type operation struct {
 	expression ast.Expr
 	signature  *types.Signature
@@ -147,7 +147,7 @@ func (w *writer) resolve(calls []*call, owned []value) ([]value, error) {
 	return owned, nil
 }
 
-// take removes the latest value of a type, and names it.
+// take removes the latest value of a type from owned, and returns a variable name for it.
 func (w *writer) take(t types.Type, owned []value) (string, []value, error) {
 	for i := len(owned) - 1; i >= 0; i-- {
 		v := owned[i]
@@ -191,7 +191,7 @@ func (w *writer) isSubject(operation *types.Signature, t types.Type) bool {
 		!slices.ContainsFunc(w.parameters(operation), func(p types.Type) bool { return w.fits(p) && !isGenerated(p) }))
 }
 
-// fits reports whether the value under test can be an argument of a type.
+// fits reports whether the value under test can be passed as an argument of type t.
 func (w *writer) fits(t types.Type) bool {
 	if types.Identical(t, w.subject) {
 		return true

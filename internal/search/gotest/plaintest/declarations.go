@@ -11,7 +11,7 @@ import (
 )
 
 // withDeclarations adds the other declarations of a file to the body of its test, except those that need package
-// sim/ops. They get names of their own, because the original or another plain test may be in the same build.
+// sim/ops. It renames them, because the original file or another plain test may be in the same build.
 func (w *writer) withDeclarations(body, test string) string {
 	var names []string
 	for _, declaration := range w.file.Decls {

@@ -6,7 +6,7 @@
 //	Finding  a program, and what it does sequentially
 //	Source   the test, and the names that it needs of the package's other tests
 //
-// It does not promise that the test fails: whoever writes it runs it.
+// Not promised: that the written test fails. The caller must run it to find out.
 //
 //simvet:outside it reads the source of a package
 package plaintest

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Tests that were written for several failures stand in one package when a user has copied them.
+// A user may copy the tests of several failures into one package, so their names must differ.
 func TestDifferentProgramsHaveDifferentNames(t *testing.T) {
 	long := strings.Repeat("Put,", 20)
 	seen := map[string]string{}

@@ -23,7 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// Finding is what the test has to show.
+// Finding is the failure that the written test has to show.
 type Finding struct {
 	program.Finding
 	program.Specification
@@ -33,7 +33,8 @@ type Finding struct {
 type Source struct {
 	Name string // of the test function
 	Text []byte
-	// Needs are declarations of the package that the test uses, and that stand in a file that uses package sim/ops.
+	// Needs are the declarations of the package that the test uses, and that are in a file that imports package
+	// sim/ops.
 	Needs []string
 }
 
@@ -218,7 +219,7 @@ var notInNames = regexp.MustCompile(`[^A-Za-z0-9]+`)
 const maxName = 80
 
 // testName returns "TestPool_full_Put_then_Len_Close" for the program "Put,Len;Close" of the subtest TestPool/full.
-// Other programs of the package have other names, so that their tests can stand beside each other.
+// Other programs of the package have other names, so that their tests can be in the same package.
 func testName(test, text string) string {
 	name := test + "_" + strings.ReplaceAll(text, ",", "_then_")
 	name = strings.Trim(notInNames.ReplaceAllString(name, "_"), "_")
@@ -309,7 +310,7 @@ func (w *writer) unused(body string) string {
 	return text.String()
 }
 
-// needs returns the package's declarations in files with package sim/ops that the text of the test uses.
+// needs returns the declarations that the text of the test uses, and that are in files that import package sim/ops.
 func (w *writer) needs(function string) []string {
 	var names []string
 	ast.Inspect(w.function, func(n ast.Node) bool {

@@ -44,7 +44,7 @@ func TestPlainTestsFailForEachKindOfFinding(t *testing.T) {
 	require.NoError(t, err)
 	binary := filepath.Join(t.TempDir(), "kinds.test")
 	build(t, folder, binary, nil)
-	written := map[string]string{} // files by the names that they have in the package
+	written := map[string]string{} // the path of each written file, by its name in the package
 	var names []string
 	for _, f := range findings {
 		source, err := plaintest.Write(t.Context(), folder, nil, plaintest.Finding{

@@ -138,7 +138,8 @@ func recordedOf(calls []*call) int {
 	return n
 }
 
-// The words with which a plain test fails. It may use only the standard library, so it cannot report a typed record.
+// These are the messages with which a plain test fails. The test may use only the standard library, so it cannot report
+// a typed record.
 const (
 	failsHang  = "a call never returns"
 	failsLeak  = "goroutines are left"

@@ -12,15 +12,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A big test has hundreds of harmless races, so one new delay a run seldom reaches a bug that needs two. A burst is a
-// run that reverses many races at once. If it exposes races that no quiet run has, a later burst repeats its delays and
-// reverses those, too. Shrinking finds the few delays that a failure needs.
+// A big test has hundreds of harmless races, so one new delay per run seldom reaches a bug that needs two. A burst is a
+// run that reverses many races at once. If it exposes races that no quiet run (a run without delays) has, a later burst
+// repeats its delays and reverses the new races, too. Shrinking finds the few delays that a failure needs.
 
 const (
 	minBigRaces    = 64  // A test is big if a quiet run has this many pairs of racing sites.
 	runsPerRace    = 5   // With fewer than 2*minBigRaces races, bursts begin after this many runs per race.
 	maxBurst       = 128 // delays that a burst adds to its parent
-	maxGenerations = 4   // bursts that continue each other
+	maxGenerations = 4   // the longest chain of bursts that continue each other
 	maxParents     = 32  // bursts that are kept to be continued
 
 	// maxBurstStall bounds the sum of a burst's delays, which must not add up to a timeout of the test.
@@ -29,7 +29,7 @@ const (
 
 // bursts plans the runs of burstArm.
 type bursts struct {
-	quiet   burstParent      // the latest quiet run that was big
+	quiet   burstParent      // the latest quiet run with at least minBigRaces races
 	parents []burstParent    // bursts, each with the races that it has exposed
 	usual   map[uint64]bool  // the races of quiet runs, by unorderedPair
 	tries   map[Feature]int  // how many bursts have reversed a race
@@ -49,13 +49,14 @@ func (b *bursts) available(runs int) bool {
 	return races >= 2*minBigRaces || races > 0 && runs >= runsPerRace*races
 }
 
-// unorderedPair is the same for a race and its reversal.
+// unorderedPair returns a key that is the same for a race and its reversal.
 func unorderedPair(m mutation) uint64 {
 	return uint64(min(m.code[0], m.code[1]))<<32 | uint64(max(m.code[0], m.code[1]))
 }
 
 // burstRaces returns the races that a burst can reverse in a quiet run of a big test, or in another burst. It leaves
-// out handoffs: they have the same outcome in either order, so their delays would only undo others.
+// out handoffs, in which one access waits for the other: they have the same outcome in either order, so their delays
+// would only undo other delays.
 func burstRaces(p Plan, r overlay.Result, found []mutation) []mutation {
 	if !r.Passed || p.generation == 0 && p.cost() > 0 {
 		return nil
@@ -130,7 +131,7 @@ func (b *bursts) priority(m mutation) float64 {
 	return priority
 }
 
-// promise returns the highest priority among the races of a parent.
+// promise rates a parent by the highest priority among its races.
 func (b *bursts) promise(p burstParent) (highest float64) {
 	for _, m := range p.races {
 		highest = max(highest, b.priority(m))
@@ -198,8 +199,8 @@ func (b *bursts) next(random *rand.Rand) Plan {
 	return plan
 }
 
-// drawFilter returns the rule by which a burst adds a delay to those that it has added. Each rule leaves some out at
-// random, because a bug may need one race reversed and another one as it is.
+// drawFilter returns a random rule that decides whether a burst adds a delay, given the delays that it has already
+// added. Each rule leaves out some delays, because a bug may need one race reversed and another race unchanged.
 func drawFilter(random *rand.Rand) func(at place, added []place) bool {
 	seed, oneIn := random.Uint64(), uint64(2)<<random.IntN(2)
 	switch random.IntN(6) {

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// haystack is a program with many races, of which every second is in another package. Reversing one of them exposes a
-// further race, and the run fails if that is reversed, too.
+// haystack is a program with many races, half of which are in another package. Reversing one particular race exposes a
+// further race, and the run fails if that race is reversed, too.
 func haystack(p Plan, races uint32) (r overlay.Result) {
 	race := func(n uint32) (reversed bool) {
 		order := []uint32{2 * n, 2*n + 1}

@@ -16,7 +16,7 @@ import (
 )
 
 // A Corpus has the runs from which a search starts, by the name of their test. After a change of the code, an entry may
-// see other features than it lists, or none: that costs one run.
+// see other features than it lists, or none. Such a stale entry only wastes one run.
 type Corpus map[string][]Entry
 
 // An Entry is a run with the features that it is kept for.
@@ -28,8 +28,8 @@ type Entry struct {
 const (
 	corpusName   = "corpus.json"
 	corpusFormat = 1
-	maxEntries   = 64  // of a test
-	maxFeatures  = 256 // of an entry
+	maxEntries   = 64  // per test
+	maxFeatures  = 256 // per entry
 )
 
 // corpusFile is a Corpus as it is stored.
@@ -111,7 +111,7 @@ func ReadFolder(folder string) (Corpus, error) {
 	return corpus, nil
 }
 
-// checkFormat returns an error unless a file has a format.
+// checkFormat returns an error unless a file has the given format version.
 func checkFormat(text []byte, format int) error {
 	var head struct{ Format int }
 	if err := json.Unmarshal(text, &head); err != nil {
@@ -163,8 +163,8 @@ func (c Corpus) WriteFolder(folder string) error {
 	return outfile.Write(filepath.Join(folder, corpusName), append(text, '\n'))
 }
 
-// MergeFolders writes the merged corpora of several folders to another one, which keeps its entries of the tests that
-// none of them has. A corpus that cannot be read is an error, and the others are merged all the same.
+// MergeFolders writes the merged corpora of several folders to the folder out. For tests that none of these corpora
+// has, out keeps its entries. A corpus that cannot be read is an error, but the other corpora are still merged.
 func MergeFolders(out string, folders []string) error {
 	var corpora []Corpus
 	failed := mergePlaces(out, folders)

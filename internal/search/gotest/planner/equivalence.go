@@ -7,13 +7,14 @@ import (
 )
 
 // OrderClass returns a hash that is the same for runs with equivalent orders (Mazurkiewicz traces): they differ only in
-// the order of operations that commute, such as those on different locks. Without all visits of a run, it is the hash
-// of its exact order.
+// the order of operations that commute, such as those on different locks. If the run has not recorded all its visits,
+// the result is the hash of its exact order.
 func OrderClass(r overlay.Result) (class uint64) {
 	if len(r.Visits) == 0 || len(r.Visits) == shm.MaxVisits || r.Nodes > 0 {
 		return r.Order
 	}
-	// An operation is named by its causes, because the addresses of objects depend on the exact order.
+	// An operation is identified by a hash of its causes, and not by the address of its object, because addresses
+	// depend on the exact order.
 	type object struct {
 		access shm.Access
 		// since sums the hashes of the latest accesses, which commute with each other. before is the sum for the

@@ -68,18 +68,19 @@ func movingAverage(average float64, success bool) float64 {
 	return average - average*smoothing
 }
 
-// maxRareTimes is how often a run may have a feature that counts as rare.
+// maxRareTimes is the limit below which a feature counts as rare, in occurrences per run.
 const maxRareTimes = 4
 
-// causedByFault reports whether the latest fault of a run has brought a rare trigger about, or has repeated it.
+// causedByFault reports whether the latest fault of a run has caused or repeated a rare trigger: a message or write at
+// which a fault can be aimed.
 func (g *Planner) causedByFault(m mutation) bool {
 	usual := g.baseline[m.feature]
 	return m.arm == aimArm && m.follows && m.times > usual && usual < maxRareTimes
 }
 
-// contextOf returns a hash of how a run differs from a quiet one, whatever its seed: by its delays, and by what its
-// faults have brought about. Many faults have the same effect, such as all crashes during one request: what has been
-// tried after one of them counts as tried after the others.
+// contextOf returns a hash of how a run differs from a run without delays and faults, whatever its seed: by its delays,
+// and by what its faults have brought about. Many faults have the same effect, such as all crashes during one request.
+// A mutation that has been tried after one of these faults counts as tried after all of them.
 func (g *Planner) contextOf(p Plan, mutations []mutation) (hash uint64) {
 	for _, d := range p.Delays {
 		hash += choice.Mix(uint64(d.Goroutine), uint64(d.Point))
@@ -93,7 +94,7 @@ func (g *Planner) contextOf(p Plan, mutations []mutation) (hash uint64) {
 }
 
 // relevance estimates how much a mutation depends on the latest change of its run, from 0 to about 1. A mutation that
-// does not depend on it can be tried in a simpler run. simplest says that no simpler run has offered it.
+// does not depend on it can be tried in a simpler run. simplest says that no simpler run has offered the mutation.
 func (g *Planner) relevance(m mutation, r *run, simplest bool) float64 {
 	newCode := g.baseline[m.code[0]] == 0 || g.baseline[m.code[1]] == 0
 	if newCode && simplest { // Only this change is known to reach the code.
@@ -119,7 +120,7 @@ func (g *Planner) consider(m mutation, r *run, context uint64) {
 	if g.options.OnlyBlind || !simplest && !m.follows {
 		return
 	}
-	if m.arm == siteArm && m.onPath { // All accesses to files are recorded, so one without a race needs no delay.
+	if m.arm == siteArm && m.onPath { // All accesses to files are recorded, so an access without a race needs no delay.
 		return
 	}
 	if parent.depth() > 0 {

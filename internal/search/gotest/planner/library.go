@@ -8,10 +8,11 @@ import (
 )
 
 // A goroutine of the standard library, such as the one that reads a connection of net/http, has no line of the module
-// on its stack. Most of its races are the library's own business. They concern the module if the object is one that
-// several of the module's goroutines use, such as the lock of a shared http.Transport.
+// on its stack. Most of its races are internal to the library. A race concerns the module only if several of the
+// module's goroutines use its object, such as the lock of a shared http.Transport.
 
-// libraryRaces returns a mutation for each line of such a goroutine at which another one can overtake it.
+// libraryRaces returns a mutation for each line at which a goroutine of the standard library can be overtaken by
+// another goroutine.
 func libraryRaces(p Plan, r overlay.Result) []mutation {
 	shared, weights := sharedObjects(r.Visits), map[Feature]float64{} // by site
 	for _, v := range r.Visits {
@@ -43,7 +44,8 @@ func libraryRaces(p Plan, r overlay.Result) []mutation {
 	return races
 }
 
-// librarySite returns the site of a visit in the standard library. It is even, and the sites of the module are odd.
+// librarySite returns the number that identifies the call site of a visit in the standard library. It is even, and the
+// numbers of the module's sites are odd.
 func librarySite(v shm.Visit) uint32 { return uint32(v.Inner) << 1 }
 
 // sharedObjects returns the objects within libraries that calls of the module use from more than one goroutine.

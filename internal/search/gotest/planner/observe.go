@@ -32,12 +32,12 @@ type Observation struct {
 	starts    []nodes.Trigger             // the first start of each node
 	places    nodes.Trigger               // the places at which the run's goroutines can be held
 	order     uint64                      // a hash of the order in which goroutines ran; 0: not known
-	workload  bool                        // a ready workload has asked for its faults
+	workload  bool                        // a ready-made workload has asked for its faults
 	held      bool                        // a goroutine was delayed until a timer fired
 	stacks    map[Feature][]overlay.Frame // a stack for each site, if Plan.NeedsEvents is true
 }
 
-// A mutation is a way to continue a run differently.
+// A mutation is a delay or a fault that can be added to the plan of a run.
 type mutation struct {
 	feature Feature // the pair, site or trigger
 	arm     arm
@@ -66,7 +66,7 @@ type place struct {
 	from, to         int32        // the positions of the two accesses among the visits
 }
 
-// sameDelay reports whether two places stand for one delay.
+// sameDelay reports whether two places lead to the same delay.
 func (p place) sameDelay(other place) bool {
 	return p.goroutine == other.goroutine && p.point == other.point && p.least == other.least
 }
@@ -75,7 +75,7 @@ func (p place) sameDelay(other place) bool {
 // again.
 func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	var o Observation
-	if p.Final() || r.TimedOut { // How far a run has come in its time depends on the machine.
+	if p.Final() || r.TimedOut { // How far a run gets before its time limit depends on the machine.
 		return o
 	}
 	o.held = slices.ContainsFunc(r.Delays, func(d overlay.Taken) bool { return d.Kind == overlay.Deadline })
@@ -87,7 +87,7 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	if p.described {
 		o.stacks = stacksOf(r)
 	}
-	if p.InDependency || p.cost() == 0 { // Other runs do not pay for a second analysis.
+	if p.InDependency || p.cost() == 0 { // Other runs skip this second analysis, which is costly.
 		for _, m := range findRaces(p, r, dependencySite) {
 			m.inDependency = true
 			o.mutations = append(o.mutations, m)

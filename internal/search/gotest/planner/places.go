@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
 )
 
-// Held counts the holds of a test: by their place, and then by the kind of fault that has begun during them. A hold
-// without a fault has the kind nodes.HoldKind.
+// Held counts the holds of a test: by their place in the source, and then by the kind of fault that began during the
+// hold. A hold without a fault has the kind nodes.HoldKind.
 type Held map[string]map[string]int
 
 // maxHeld bounds the places of a Held. Stale places accumulate when edits move their lines.
@@ -35,7 +35,7 @@ func (h Held) merge(other Held) {
 	}
 }
 
-// PlaceCounts says how far the holds of a search have come. The zero value is for a search without holds.
+// PlaceCounts says how many places the holds of a search have covered. The zero value is for a search without holds.
 type PlaceCounts struct {
 	Seen int `json:"seen"` // The runs of this search have passed this many places.
 	// Held is how many of these places have had a hold. Met is how many have had a fault or an action during a hold.
@@ -49,7 +49,7 @@ func (c PlaceCounts) Plus(other PlaceCounts) PlaceCounts {
 	return PlaceCounts{c.Seen + other.Seen, c.Held + other.Held, c.Met + other.Met}
 }
 
-// places is what the runs of a cluster with holds have shown of the places of its programs.
+// places has what the runs of a cluster have shown about the places in its programs at which a goroutine can be held.
 type places struct {
 	stored Held // from the corpus
 	runs   int
@@ -64,10 +64,11 @@ type heldPlace struct {
 	runs, passes int // the number of runs that have reached the place, and their total passes through it
 	holds        int
 	byKind       map[string]int // see Held
-	limit        float64        // the most holds that a run plans there, on average
+	limit        float64        // the limit on the mean number of holds that a run plans at this place
 }
 
-// learn takes the places of a run. It returns how many of them have met a kind of fault for the first time.
+// learn records the places of a run. It returns how many of them have had some kind of fault during a hold for the
+// first time.
 func (ps *places) learn(t nodes.Trigger) (novel int) {
 	if t.Places == nil {
 		return 0
@@ -88,7 +89,7 @@ func (ps *places) learn(t nodes.Trigger) (novel int) {
 	return novel
 }
 
-// placeOf returns a place, which it adds with the counts of the corpus if it is new.
+// placeOf returns the state of a place. A new place is added, with its counts from the corpus.
 func (ps *places) placeOf(name nodes.Place) *heldPlace {
 	if p := ps.byName[name]; p != nil {
 		return p
@@ -110,7 +111,7 @@ func (ps *places) counts() (c PlaceCounts) {
 	return c
 }
 
-// held returns the counts for the corpus, with the stored ones of places that this search has not seen.
+// held returns the counts to store in the corpus. It keeps the stored counts of places that this search has not seen.
 func (ps *places) held() Held {
 	own, all := Held{}, Held{}
 	for _, p := range ps.all {
@@ -177,11 +178,11 @@ func (p *heldPlace) frequency() float64 { return max(float64(p.passes)/float64(p
 
 func (p *heldPlace) isRare() bool { return p.frequency() < rarePasses }
 
-// reach returns the part of the runs that have passed a place.
+// reach returns the fraction of the runs that have passed a place.
 func (ps *places) reach(p *heldPlace) float64 { return float64(p.runs) / float64(ps.runs) }
 
-// scaleFor returns the scale at which a run is expected to have the wanted number of holds, or as many as it can. Holds
-// at rare places do not count, because most of them are never reached.
+// scaleFor returns the scale at which a run is expected to have the wanted number of holds, or as many as the limits
+// allow. Holds at rare places do not count, because most of them are never reached.
 func (ps *places) scaleFor(wanted float64) (scale float64) {
 	for scale = 1e-3; scale < 1e12; scale = float64(scale * 1.25) {
 		expected := 0.0
@@ -213,7 +214,8 @@ func (ps *places) holdAt(p *heldPlace, random *rand.Rand) nodes.Hold {
 	return h
 }
 
-// kindFor draws the position of a kind of fault, from 1, or 0 for none. It prefers those that a place has met least.
+// kindFor draws a kind of fault, and returns its position in ps.kinds from 1, or 0 for no fault. It prefers the kinds
+// that the place has had least often.
 func (ps *places) kindFor(p *heldPlace, random *rand.Rand) int {
 	var sums []float64
 	total := 0.0

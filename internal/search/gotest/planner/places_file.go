@@ -20,7 +20,7 @@ type Places map[string]Held
 const (
 	placesName   = "places.json"
 	placesFormat = 1
-	maxHoldCount = 1 << 24 // of one place and kind
+	maxHoldCount = 1 << 24 // for one place and one kind of fault
 )
 
 // placesFile is Places as it is stored.

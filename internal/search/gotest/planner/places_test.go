@@ -67,7 +67,7 @@ func TestHoldsReachTheLateStepsOfARareOperation(t *testing.T) {
 	ps.learn(run)
 	held, late := 0, 0
 	for seed := range uint64(runs) {
-		first := math.MaxInt // The node rests after the first hold, while the operation ends.
+		first := math.MaxInt // The node gets no holds for a while after the first, and the operation ends meanwhile.
 		for _, h := range ps.plan(rand.New(rand.NewPCG(seed, 0))) {
 			first = min(first, h.Place[0].First)
 		}

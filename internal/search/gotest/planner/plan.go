@@ -11,14 +11,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A Plan decides a run.
+// A Plan determines the random numbers, delays and faults of a run.
 type Plan struct {
 	// Seed draws the random numbers of the program, the latencies of a cluster, and what its disks lose.
 	Seed uint64 `json:"seed"`
 	// Quiet says that the seed draws no delays, and no faults at random moments.
-	Quiet  bool        `json:"quiet,omitempty"`
-	Delays []Delay     `json:"delays,omitempty"` // in the order in which they were added
-	Aims   []nodes.Aim `json:"aims,omitempty"`   // in the order in which they were added
+	Quiet  bool    `json:"quiet,omitempty"`
+	Delays []Delay `json:"delays,omitempty"` // in the order in which they were added
+	// Faults at chosen messages or writes, in the order in which they were added.
+	Aims []nodes.Aim `json:"aims,omitempty"`
 	// InDependency says that one of the delays was aimed at a line of a dependency. It does not change the run.
 	InDependency bool `json:"in_dependency,omitempty"`
 
@@ -28,11 +29,12 @@ type Plan struct {
 	// Conditions has the choices of another run, whose time of day and short reads this one repeats.
 	Conditions map[string]int `json:"-"`
 
-	generation int // a burst's generation, from 1; 0 for other plans. No corpus has bursts.
+	generation int // for a burst (see burst.go), its generation from 1; otherwise 0. No corpus has bursts.
 	described  bool
 }
 
-// NeedsEvents reports whether the run must be described, so that the planner learns the packages of its sites.
+// NeedsEvents reports whether the run must record its events with stacks, so that the planner learns the packages of
+// its sites.
 func (p Plan) NeedsEvents() bool { return p.described }
 
 // Delay is an overlay.Delay, as a corpus stores it.
@@ -47,19 +49,19 @@ const maxDepth = 6
 
 func (p Plan) depth() int { return len(p.Delays) + len(p.Aims) }
 
-// Blind reports whether the plan is the ordinary run of its seed.
+// Blind reports whether the seed alone draws all delays and faults of the run.
 func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 && !p.Final() && len(p.Holds) == 0 }
 
 // Final reports whether the planner learns nothing from the run, which then need not record its visits.
 func (p Plan) Final() bool { return p.Targets != nil || p.Conditions != nil }
 
-// cost orders plans: a failure of one with a lower cost is easier to shrink, and its mutations are more exact.
+// cost orders plans. The failure of a plan with a lower cost is easier to shrink, and its mutations are more exact.
 func (p Plan) cost() int {
 	const class = maxDepth + 1
 	switch {
 	case p.generation > 0 || len(p.Holds) > 0:
 		return 3 * class
-	// The high cost lets the other arms count the features of these runs as new.
+	// With a high cost, a simpler plan that later reaches the same features still counts them as new.
 	case p.InDependency || p.hasDeadline():
 		return 2*class + p.depth()
 	case !p.Quiet:
@@ -68,13 +70,13 @@ func (p Plan) cost() int {
 	return p.depth()
 }
 
-// id is the same for equal plans.
+// id returns a key that is the same for equal plans.
 func (p Plan) id() string {
 	text, _ := json.Marshal(p) // A Plan has only numbers and strings, so this cannot fail.
 	return string(text)
 }
 
-// runID is the same for plans of one run: the order of their delays does not matter.
+// runID returns a hash that is the same for plans that lead to the same run. The order of their delays does not matter.
 func (p Plan) runID() uint64 {
 	p.Delays = slices.SortedFunc(slices.Values(p.Delays), func(a, b Delay) int {
 		return cmp.Or(cmp.Compare(a.Goroutine, b.Goroutine), cmp.Compare(a.Point, b.Point))
@@ -113,7 +115,7 @@ func (p Plan) DelaySeed() uint64 {
 	return schedule.Seed
 }
 
-// Choose answers the questions of the run, except those about delays.
+// Choose makes the choices of the run, except those about delays.
 func (p Plan) Choose(c choice.Choice) int {
 	for _, aim := range p.Aims {
 		if answer, ok := aim.Answer(c); ok {

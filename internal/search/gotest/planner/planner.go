@@ -13,13 +13,13 @@ type arm int
 
 const (
 	blindArm      arm = iota // lets the seed draw all delays and faults
-	pairArm                  // adds a delay, for a pair of sites or a single one
+	pairArm                  // adds a delay, for a pair of racing call sites or for a single site
 	aimArm                   // adds a fault at a message or a write
 	longArm                  // adds a delay above overlay.MaxStall
 	deadlineArm              // adds a delay until a timer fires, or continues a run that has one
 	dependencyArm            // adds a delay within a dependency, or continues a run that has one
 	libraryArm               // delays a goroutine of the standard library at an object that the module shares
-	burstArm                 // adds many delays at once, in a big test
+	burstArm                 // adds many delays at once, in a test with many races
 	busyArm                  // preempts goroutines at random, as a busy machine does
 	startArm                 // interrupts the first start of a node
 	holdArm                  // holds goroutines at many places, and begins faults meanwhile
@@ -33,10 +33,10 @@ func (a arm) isContinued() bool { return a != burstArm && a != holdArm }
 
 // Options say how a test is searched.
 type Options struct {
-	Cluster    bool // it starts nodes
-	Group      bool // it consists of several tests
+	Cluster    bool // the test starts nodes
+	Group      bool // the test consists of several tests in one process
 	LongDelays bool // goroutines may be delayed for longer than overlay.MaxStall
-	OnlyBlind  bool // no run is mutated; features are counted all the same
+	OnlyBlind  bool // no run is mutated; features are still counted
 	Corpus     []Entry
 	Held       Held // from the corpus
 	// Busy gives most runs delays of up to MaxBusyStall. Points is the number of points in a run without delays.
@@ -44,15 +44,15 @@ type Options struct {
 	Points uint64
 	// Planner, if it is set, makes all plans.
 	Planner func(seed uint64) Plan
-	// Bursts allows runs with many aimed delays if the test is big. They prefer the sites in Folder, which has the
-	// test's package, to the others below Module.
+	// Bursts allows runs with many aimed delays if the test has many races. These runs prefer the call sites in Folder,
+	// which has the test's package, to other sites below Module.
 	Bursts         bool
 	Module, Folder string
 }
 
 const (
-	openingRuns = 8  // runs at the start that are blind, except the quiet one
-	quietRun    = 2  // index of the first run without delays and faults, which later ones mutate
+	openingRuns = 8  // the number of runs at the start that use blindArm, apart from quietRun
+	quietRun    = 2  // index of the first quiet run, which has no delays or faults; later runs mutate it
 	quietEvery  = 64 // One run in this many is a quiet run with other random numbers.
 	corpusEvery = 3  // One run in this many is an entry of the corpus, while there are any.
 	maxLag      = 64 // At most this many runs are planned before the result of the first of them is known.
@@ -77,13 +77,13 @@ type Planner struct {
 	kept     []Entry
 	novelty  Novelty
 
-	workload  bool // a run has had a ready workload
+	workload  bool // a run has had a ready-made workload
 	bursts    bursts
 	places    places
 	starts    []Plan // the plans of startArm that have not run
 	pools     [arms]pool
-	reward    [arms]float64 // the moving average of the part of an arm's runs that had a new feature
-	tolerance float64       // the moving average of the part of deadlineArm's runs whose timeout the test tolerated
+	reward    [arms]float64 // the moving average of the fraction of an arm's runs that had a new feature
+	tolerance float64       // the moving average of the fraction of deadlineArm's runs whose timeout the test tolerated
 
 	turns, blindTurns roundRobin // see nextArm
 }
@@ -148,10 +148,11 @@ func (g *Planner) Next(seed uint64) (index int, p Plan) {
 	return index, r.plan
 }
 
-// maxRemembered bounds what a planner knows of single runs, so that its memory does not grow with their number.
+// maxRemembered bounds the hashes that a planner keeps of individual runs, so that its memory does not grow with the
+// number of runs.
 const maxRemembered = 1 << 14
 
-// remember adds a hash to a set, which starts again when it is full.
+// remember adds a hash to a set. It clears the set when that is full.
 func remember(set map[uint64]bool, hash uint64) {
 	if len(set) == maxRemembered {
 		clear(set)
@@ -170,13 +171,13 @@ func (g *Planner) Finish() {
 	}
 }
 
-// Quiet returns how many runs in a row have had nothing new, of those that were learned from.
+// Quiet returns how many of the latest learned runs in a row have had no new feature.
 func (g *Planner) Quiet() int { return g.learned - g.novelty.Last }
 
 // Novelty returns when features were new.
 func (g *Planner) Novelty() Novelty { return Novelty{}.Plus(g.novelty) }
 
-// Places returns how far the holds have come.
+// Places returns how many places the holds have covered.
 func (g *Planner) Places() PlaceCounts { return g.places.counts() }
 
 // Held returns the holds of this search and of the earlier ones, for the corpus.
@@ -269,8 +270,8 @@ func (g *Planner) armWeight(a arm) float64 {
 	return weight
 }
 
-// nextArm returns the arm of the next run. deadlineArm and dependencyArm take their runs from the blind ones, so that
-// they do not postpone the aimed runs of the module's own code.
+// nextArm returns the arm of the next run. deadlineArm and dependencyArm take their runs from the share of blindArm, so
+// that they do not postpone the aimed runs of the module's own code.
 func (g *Planner) nextArm() arm {
 	a := g.turns.next(g.armWeight,
 		blindArm, pairArm, aimArm, longArm, burstArm, busyArm, startArm, holdArm, libraryArm)

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// staircase is a program in which each of three changes opens the way to the next: a delay, a fault and another delay.
-// The run with all three fails. Beside them it has races that are frequent and lead nowhere.
+// staircase is a program that needs three changes, each of which makes the next possible: a delay, a fault and another
+// delay. The run with all three fails. The program also has frequent, harmless races.
 func staircase(p Plan) (o Observation, fails bool) {
 	var r overlay.Result
 	var triggers []nodes.Trigger
@@ -56,7 +56,7 @@ func search(g *Planner, runs, workers int) (plans []Plan, failed int) {
 	return plans, 1 + slices.IndexFunc(plans, func(p Plan) bool { _, fails := staircase(p); return fails })
 }
 
-func TestSearchClimbsFromOneChangeToTheNext(t *testing.T) {
+func TestSearchFindsABugThatNeedsThreeChanges(t *testing.T) {
 	g := New(Options{})
 	plans, failed := search(g, 60, 1)
 	require.NotZero(t, failed)
@@ -157,8 +157,9 @@ func TestNoveltyIsCountedInPeriodsThatDouble(t *testing.T) {
 		n.Plus(Novelty{New: []int{1}, Last: 1}).String())
 }
 
-// Of 20 rare messages, a crash at one makes a node send that one again, and a crash at the retry fails. There are 400
-// pairs of crashes, and the second has no feature that the first run lacks.
+// The program sends 20 rare messages. A crash at one particular message makes a node send it again, and a second crash
+// at that retry fails the test. There are 400 pairs of crashes, and the retry adds no new feature that could guide the
+// search.
 func TestSecondFaultIsAimedAtWhatTheFirstHasRepeated(t *testing.T) {
 	g := New(Options{Cluster: true})
 	for seed := range uint64(60) {

@@ -20,7 +20,8 @@ type candidate struct {
 	parent Plan
 	tries  int
 	form   nodes.Form // the form of the fault in the candidate's latest try
-	// action identifies what the candidate does across all runs, and inContext among runs with its parent's context.
+	// action identifies what the candidate does, across all runs. inContext identifies the same action only among runs
+	// with the context of the candidate's parent; see Planner.contextOf.
 	action, inContext uint64
 }
 
@@ -30,7 +31,7 @@ func newCandidate(m mutation, parent Plan, context uint64) *candidate {
 	return c
 }
 
-// A pool has the candidates of one arm.
+// A pool has the candidates of one arm, which is one way to plan a run.
 type pool struct {
 	candidates []*candidate
 	tries      map[uint64]int // by candidate.action, and by candidate.inContext
@@ -71,8 +72,8 @@ func (p *pool) hasUntried() bool {
 }
 
 // pick returns one of the most promising candidates of a pool that is not empty. One pick in six takes the least tried
-// action, whatever its weight. Another pick in six prefers candidates whose parent has no added delay or fault, since
-// deeper candidates outnumber them.
+// action, whatever its weight. Another pick in six prefers candidates whose parent has no added delay or fault, because
+// candidates with more changes outnumber them.
 func (p *pool) pick(random *rand.Rand) *candidate {
 	const even, shallow = 0, 1
 	seed, mode := random.Uint64(), random.IntN(6)
@@ -116,7 +117,7 @@ func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Ki
 		place = len(c.places) - 1 - place
 	}
 	at := c.places[place]
-	kind := max(at.least, shortest) // overlay.Deadline is above all others, and stays as it is.
+	kind := max(at.least, shortest) // overlay.Deadline is the largest kind, and is kept.
 	if shortest > overlay.MaxStall {
 		kind = min(kind, longest)
 	}

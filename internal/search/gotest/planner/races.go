@@ -11,9 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Two visits of one object race unless the first has caused the second: by a chain of goroutines that started or woke
-// each other, closed a channel or counted a WaitGroup down. Taking a free lock is no cause, because the other order was
-// possible, too. Vector clocks follow the causes.
+// A visit is a recorded access of a goroutine to an object, such as a lock or a channel, and its site is the line that
+// makes it. Two visits of one object race unless the first has caused the second: by a chain of goroutines that started
+// or woke each other, closed a channel or counted a WaitGroup down. Taking a free lock is not a cause, because the
+// other order was possible, too. Vector clocks track the causes.
 
 const (
 	clockSlots = 64 // goroutines beyond these share a slot, which hides some races
@@ -22,7 +23,7 @@ const (
 	maxRecent       = 32 // how many recent accesses of an object a new access is compared with
 	maxRecentOfSite = 6
 	maxPlaces       = 6
-	hotVisits       = 32 // after so many visits of both sites, only some of their races are looked at
+	hotVisits       = 32 // after this many visits of both sites, only some of their races are examined
 )
 
 // A clock is the vector clock of an event: for each goroutine, the position of its latest visit that happens before the
@@ -62,7 +63,7 @@ type races struct {
 	visits     map[uint32]int         // by site
 
 	latest  Delay // the delay that was last added to the plan
-	resumed int32 // the position at which latest has ended; 0 until then
+	resumed int32 // the position at which the delay latest has ended; 0 until then
 	mayHold bool  // the plan can take a delay until a timer fires
 
 	found     []mutation
@@ -128,7 +129,8 @@ func (s *races) goroutine(id uint32) *goroutine {
 	return g
 }
 
-// resume returns a goroutine that runs. What it has waited for is among its causes from now on.
+// resume returns the state of a goroutine that continues. From now on, its causes include the event that it has waited
+// for.
 func (s *races) resume(id uint32) *goroutine {
 	g := s.goroutine(id)
 	if g.awaited != 0 && s.signals[g.awaited] != nil {
@@ -173,7 +175,8 @@ func (s *races) noteWaking(call access, position int32) {
 }
 
 // assignSlot gives a goroutine its slot in the clocks. A big test has hundreds of goroutines, of which most have ended.
-// So in a burst, a goroutine takes over the slot that has been idle longest, and shares none with an active one.
+// So in a burst (see burst.go), a goroutine takes over the slot that has been idle longest, instead of sharing a slot
+// with an active goroutine.
 func (s *races) assignSlot(g *goroutine) {
 	g.slot = 1 + s.slots%(clockSlots-1)
 	s.slots++
@@ -189,7 +192,7 @@ func (s *races) assignSlot(g *goroutine) {
 	s.owners[g.slot] = g
 }
 
-// visitSite compares a visit in the module's code with the earlier ones of its object.
+// visitSite compares a visit in the module's code with the earlier visits of its object.
 func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 	if g.slot == 0 {
 		s.assignSlot(g)
@@ -216,7 +219,7 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 	hot := s.visits[v.Site] > hotVisits && position%16 != 0
 	ofSite, oldest := 0, 0
 	for i := len(recent) - 1; i >= 0; i-- {
-		earlier := &recent[i] // no copy in the hottest loop of the host
+		earlier := &recent[i] // A pointer avoids a copy in the hottest loop of the host.
 		if earlier.Site == v.Site {
 			if earlier.position == a.position && earlier.Access == a.Access {
 				return // The same access of this call is already recorded.
@@ -237,8 +240,8 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 	s.recent[v.Object] = append(recent, a)
 }
 
-// noteDeadline notes an access before which a deadline can pass. first says that this is the goroutine's first step
-// with that timer pending.
+// noteDeadline notes an access before which the goroutine can be delayed until a timer fires. first says that this is
+// the goroutine's first step with that timer pending.
 func (s *races) noteDeadline(a access, first bool) {
 	site := uint64(a.Site)
 	if first { // First steps get a separate feature, so that they do not displace deadlines between two steps.

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// touch is a point of a goroutine at a site of its own.
+// touch returns a visit of an object by a goroutine, at a call site that no other visit has.
 func touch(goroutine, point uint32, access shm.Access, object uint64) shm.Visit {
 	return shm.Visit{Goroutine: goroutine, Point: point, Site: 100*goroutine + point, Access: access, Object: object}
 }
@@ -59,7 +59,8 @@ func TestRacesAreConflictsWithoutACause(t *testing.T) {
 	}
 }
 
-// inDependency is a point of a goroutine at a line of a dependency, below the module's site if that is not 0.
+// inDependency returns a visit at a line of a dependency. site is the line of the module that has called the
+// dependency, or 0.
 func inDependency(goroutine, point, site uint32, object uint64) shm.Visit {
 	return shm.Visit{
 		Goroutine: goroutine, Point: point, Site: site, Dependency: 100*goroutine + point, Inner: uint16(point),

@@ -26,7 +26,7 @@ func TestEachOperationOfAStartIsTriedBeforeAnyIsRepeated(t *testing.T) {
 	require.Len(t, first, 5)
 }
 
-func TestAReadyWorkloadGetsMoreRunsWithRandomFaults(t *testing.T) {
+func TestAReadyMadeWorkloadGetsMoreRunsWithRandomFaults(t *testing.T) {
 	blindRuns := func(ofWorkload bool) (blind int) {
 		g, kinds := New(Options{Cluster: true}), []string{"crash", nodes.PowerCut}
 		for seed := range uint64(100) {

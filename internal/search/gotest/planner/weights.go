@@ -9,9 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// This file has the power schedule of the search, as fuzzers call it: which part of the runs an arm gets, and which of
-// its mutations go first. The reasons say why a weight is above or below 1. Its exact value is a heuristic, which
-// `make bugs SET=hard` checks.
+// This file has the power schedule of the search, as fuzzers call it: which share of the runs an arm (a way to plan a
+// run; see planner.go) gets, and which of its mutations go first. The comments say why a weight is above or below 1.
+// The exact value is a heuristic, which `make bugs SET=hard` checks.
 
 // armWeights are the relative numbers of runs, before an arm's results are taken into account.
 var armWeights = [arms]float64{
@@ -24,18 +24,18 @@ var armWeights = [arms]float64{
 	startArm: 3,  // There are few such runs, and each is made once.
 	holdArm:  8,  // The test has asked for holds, and each run tries dozens of faults.
 
-	libraryArm: 1, // Few tests have these, and most of their windows are harmless.
+	libraryArm: 1, // Few tests share objects with library goroutines, and most of those races are harmless.
 
 	// These two compete only with blindArm, for its runs.
-	dependencyArm: 1,   // Most races of a dependency are harmless, but a delay aimed at one beats a random one.
+	dependencyArm: 1,   // Most races of a dependency are harmless, but an aimed delay still beats a random delay.
 	deadlineArm:   0.5, // Many tests do not tolerate a timeout, and such a run shows nothing.
 }
 
 const (
 	// clusterDelayWeight scales pairArm and dependencyArm in a cluster, where more bugs need faults than delays.
 	clusterDelayWeight = 0.125
-	// workloadBlindWeight scales blindArm and holdArm for a ready workload. A workload repeats its requests, so random
-	// faults hit them eventually, and the remaining bugs of a replicated system mostly need several faults.
+	// workloadBlindWeight scales blindArm and holdArm for a ready-made workload. A workload repeats its requests, so
+	// random faults hit them eventually, and the remaining bugs of a replicated system mostly need several faults.
 	workloadBlindWeight = 8
 	// busyLongWeight scales longArm under Options.Busy, where a search with short delays has already found nothing.
 	busyLongWeight = 4
@@ -56,7 +56,7 @@ const (
 
 // These factors scale the weight of a mutation.
 const (
-	// blindWeight applies to a mutation of a blind run, whose other delays may undo it.
+	// blindWeight applies to a mutation of a run of blindArm, whose random delays may undo the mutation.
 	blindWeight = 0.3
 	// depthWeight applies to a mutation of a mutation, because most bugs need few delays.
 	depthWeight = 0.7
@@ -64,7 +64,8 @@ const (
 	minProximity = 0.2
 	// repeatedWeight applies to a mutation of a run whose goroutines had the order of an earlier run.
 	repeatedWeight = 0.25
-	// siteWeight applies to a site without a pair: it may race for ordinary memory, or with a timer.
+	// siteWeight applies to a call site that races with no other recorded site: it may still race for ordinary memory,
+	// or with a timer.
 	siteWeight = 0.125
 	// releaseWeight applies to an unlock, which mostly has the effect of a delay at the goroutine's next operation.
 	releaseWeight = 0.5
@@ -72,11 +73,13 @@ const (
 	libraryCallWeight = 0.7
 	// distantWeight applies to two accesses that are more than nearStall apart, and so race less often in production.
 	distantWeight = 1.0 / 3
-	// unawaitedWeight applies to a long delay at a site that wakes no goroutine, so that no timeout may depend on it.
+	// unawaitedWeight applies to a long delay at a site that wakes no goroutine, because a timeout is unlikely to
+	// depend on that site.
 	unawaitedWeight = 1.0 / 6
 	// otherPackageWeight applies in a burst to a race outside of the package under test, which has tests of its own.
 	otherPackageWeight = 0.25
-	// firstStepWeight applies to a deadline that passes before the goroutine's first step, and so not between two.
+	// firstStepWeight applies to a deadline that passes before the goroutine's first step, as opposed to between two
+	// steps.
 	firstStepWeight = 0.25
 )
 
@@ -112,7 +115,7 @@ func proximity(visits int32) float64 {
 
 // inheritedWeight is the factor that a mutation inherits from its parent mutation: the parent's weight to the power of
 // 3/4. With an exponent of 1, the weights of a chain would multiply, and its third step would hardly ever run. With 0,
-// each step after an unpromising change would compete with the first changes.
+// each step after an unpromising change would compete equally with the untried first changes.
 func inheritedWeight(parent float64) float64 {
 	parent = min(parent, 1)
 	return math.Sqrt(parent * math.Sqrt(parent)) // Unlike math.Pow, this gives the same result on every processor.
@@ -137,8 +140,9 @@ func accessWeight(first access, least overlay.Kind, a arm) float64 {
 	return weight
 }
 
-// libraryWeight says how promising a delay of a goroutine of the standard library is. After an unlock, it has published
-// a change and has not acted on it yet. Before a lock it is merely late, which delays elsewhere bring about, too.
+// libraryWeight says how promising a delay of a goroutine of the standard library is. After an unlock, the goroutine
+// has published a change and has not acted on it yet. Before a lock it is merely late, and delays at other places have
+// the same effect.
 func libraryWeight(a shm.Access) float64 {
 	if a == shm.Releases {
 		return 1

@@ -1,8 +1,9 @@
 // Package prepare gives a search the overlay for the user's toolchain.
 //
-// The portable overlay has not run on every system for which it is built. So before its first use with a toolchain, a
-// small program with a known race must give the known runs, and the guard must stop it where it leaves the process.
-// A toolchain that is newer than the supported releases gets the same self-check.
+// The portable overlay (for macOS and Windows) has not been tested on every system for which it is built. So before its
+// first use with a toolchain, a small program with a known race must give the expected results, and the overlay's guard
+// must stop the program when it tries to reach outside its process. A toolchain that is newer than the supported
+// releases gets the same self-check.
 //
 // Not promised: the self-check covers neither the race detector nor sockets in memory.
 //

@@ -15,14 +15,15 @@ type Line struct {
 	Number int
 }
 
-// Code is what the probes consist of.
+// Code is the Go source that is inserted for the probes.
 type Code struct {
 	Imports string
 	Call    func(index int) string // Call returns the statement for the line with an index.
 }
 
-// Replace writes copies of the files of some lines, with probes, to the folder scratch. It adds them to replace, the
-// files of an overlay of the go command. placed says which lines have a probe: those within functions.
+// Replace writes copies of the files that contain lines to the folder scratch, with a probe for each line. It adds the
+// copies to replace, which is the file map of an overlay for the go command. placed says which lines have got a probe:
+// only lines within functions do.
 func Replace(replace map[string]string, lines []Line, scratch string, code Code) (placed []bool, err error) {
 	if err := os.MkdirAll(scratch, 0o700); err != nil {
 		return nil, err

@@ -49,7 +49,7 @@ func insert(source []byte, imports string, probes []probe) (changed []byte, plac
 }
 
 // enclosing returns the statements of a function that contain a line, the innermost last. Each is an element of a list
-// of statements, so that another one can be put before it.
+// of statements, so that a probe can be put before it.
 func enclosing(syntax *ast.File, file *token.File, line int) (path []ast.Stmt) {
 	lineOf := func(p token.Pos) int { return file.PositionFor(p, false).Line }
 	contains := func(n ast.Node) bool { return lineOf(n.Pos()) <= line && line <= lineOf(n.End()) }
@@ -84,8 +84,9 @@ func enclosing(syntax *ast.File, file *token.File, line int) (path []ast.Stmt) {
 	return path
 }
 
-// guard returns the statement that decides whether the last statement of a path runs, or that statement itself if
-// nothing does. It also steps out of a loop within a branch, as in "if len(errs) > 0 { for range errs { t.Error() } }".
+// guard returns the statement that decides whether the last statement of a path runs, or the last statement itself if
+// it runs unconditionally. It also steps out of a loop within a branch, as in "if len(errs) > 0 { for range errs {
+// t.Error() } }".
 func guard(path []ast.Stmt) ast.Stmt {
 	if len(path) == 0 {
 		return nil

@@ -8,7 +8,7 @@ import (
 )
 
 // In each body, the line with "here" gets a probe, which is expected at the "@".
-func TestAProbeGoesBeforeWhatDecidesOnItsLine(t *testing.T) {
+func TestAProbeGoesBeforeTheConditionThatGuardsItsLine(t *testing.T) {
 	for name, body := range map[string]string{
 		"a statement":     "a()\n@here()\nb()",
 		"a check":         "a()\n@if x {\nlog()\nhere()\n}",

@@ -4,7 +4,8 @@
 // there. An aimed run names lines of source instead, and draws everything else anew. Such runs are independent of each
 // other, and usually fail far more often than the runs of a search, so few of them show whether a fix works.
 //
-// A [Challenge] then makes the delays longer than any sleep of the test, behind which a wrong fix may hide.
+// A [Challenge] then makes the delays longer than any sleep of the test, because a wrong fix may merely hide the race
+// behind a sleep.
 //
 //simvet:outside it reads source files
 package provoke

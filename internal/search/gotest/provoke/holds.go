@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// holdKind is the Kind of an aim that stands for a hold. No delay has it, so released versions ignore such aims.
+// holdKind is the Kind of an aim (the stored lines of a delay; see settings.Aim) that stands for a hold. No delay has
+// this kind, so released versions without holds ignore such aims.
 const holdKind = 255
 
 // holdsOfPlace is how many holds an aimed run plans for each hold of the failure.
@@ -32,7 +33,7 @@ func holdAimsOf(p gotest.Package, faults []overlay.Fault) (aims []settings.Aim, 
 	return aims, len(aims) > 0 && len(aims) <= shm.MaxTargets
 }
 
-// movedHolds returns the holds of a failure that an aim stands for, at the lines that its anchors have now.
+// movedHolds returns the holds of a failure that an aim stands for, moved to the lines at which the aim's code is now.
 func movedHolds(a settings.Aim, spans []span, choices explore.Choices) (moved []nodes.Hold) {
 	for _, h := range nodes.HoldsOf(choices) {
 		if h.Place[0].Has(a.Stack[0].File, a.Stack[0].Number) {
@@ -47,8 +48,8 @@ func movedHolds(a settings.Aim, spans []span, choices explore.Choices) (moved []
 }
 
 // planHolds returns an aimed run of a cluster. It repeats the holds of the failure, with their faults, at other times.
-// An edit may have added points before the one that matters, so it also varies the pass. If the failure has needed
-// faults at random moments, each run has some.
+// An edit may have added points before the one that matters, so the run also varies which pass through the line is
+// held. If the failure has needed faults at random moments, each run has such faults, too.
 func (p Planner) planHolds(seed uint64, random *rand.Rand) planner.Plan {
 	plan := planner.Plan{Seed: seed, Quiet: random.IntN(3) > 0, Conditions: p.choices}
 	for key := range p.choices {

@@ -18,14 +18,14 @@ import (
 )
 
 // A Challenge tries to break a fix. A sleep or a few retries hide a race from short delays, so a Challenge delays one
-// goroutine for longer than the whole test takes, and then looks for the shortest delay that brings the failure back.
-// A race with a narrow window needs several long delays: one to outlast the sleep, and the failure's original delays,
-// lengthened to outlast the first.
+// goroutine for longer than the whole test takes, and then looks for the shortest delay that brings the failure back. A
+// race with a narrow window needs several long delays: one delay that outlasts the sleep, and the failure's original
+// delays, lengthened to outlast that delay.
 type Challenge struct {
 	Planner Planner // has the lines at which the failure has needed delays, if there are any
 	Package gotest.Package
 	Usual   overlay.Result // a described run without delays
-	Longest time.Duration  // No delay needs to be longer than this, or than 1.28 s if that is more.
+	Longest time.Duration  // No delay needs to be longer than max(Longest, 1.28 s).
 	Seed    uint64
 	// Before is how long the test took when it failed without a long delay, or 0 if the failure needed a long delay.
 	Before time.Duration
@@ -35,10 +35,11 @@ type Challenge struct {
 
 // A Trial is how a run of a Challenge has ended.
 type Trial struct {
-	Fails, Recurs bool          // whether the run has a failure, and whether that is the recorded one
-	Crashes       bool          // The runtime has rejected an operation of the program, which no timeout excuses.
-	OldWait       bool          // The run Fails only because it outlasts a wait that the fix has not changed.
-	Took          time.Duration // virtual time until the test has ended
+	Fails, Recurs bool // whether the run has a failure, and whether that is the recorded one
+	// The runtime has rejected an operation of the program, which a mere timeout cannot explain.
+	Crashes bool
+	OldWait bool          // The run Fails only because it outlasts a wait that the fix has not changed.
+	Took    time.Duration // virtual time until the test has ended
 }
 
 // Outlasted is the result of a Challenge.
@@ -55,7 +56,7 @@ type Outlasted struct {
 	// Broken reports that the fix does not work: a busy machine can cause the Needed delay, or the test sleeps instead
 	// of waiting.
 	Broken     bool         `json:"broken,omitempty"`
-	BeforeLock bool         `json:"-"`                    // Place takes a lock that covers too little.
+	BeforeLock bool         `json:"-"`                    // Place takes a lock whose critical section is too small.
 	Incomplete bool         `json:"incomplete,omitempty"` // Try has ended the challenge.
 	Plan       planner.Plan `json:"-"`                    // the run with the Needed delay
 	// Other describes a run with another failure that may be the same bug, or is nil. That failure is a crash, or
@@ -76,7 +77,7 @@ func lengthOf(kind overlay.Kind) time.Duration {
 	return shm.MinStallTime << (max(kind, overlay.MinStall) - overlay.MinStall)
 }
 
-// ladder returns the kinds of delays in the order of their lengths, up to the first one that outlasts a time.
+// ladder returns the kinds of delays in the order of their lengths, up to the first kind that is longer than longest.
 func ladder(longest time.Duration) (kinds []overlay.Kind) {
 	for kind := overlay.Yield; kind <= longestKind; kind++ {
 		if kind == overlay.Deadline {
@@ -151,7 +152,8 @@ func (a Challenge) delayBeforeLocks(o *Outlasted, lines []line) {
 	}
 }
 
-// An attempt is a run whose first targets each have one long delay.
+// An attempt is a run with several targets (lines at which goroutines are delayed), of which the first ones have one
+// long delay each.
 type attempt struct {
 	planner.Plan
 	long  int    // the number of targets that have a long delay
@@ -227,7 +229,7 @@ func (a Challenge) isLikeRecorded(tried attempt, length time.Duration) bool {
 		(slices.ContainsFunc(a.Planner.targets, isTried) || !slices.ContainsFunc(a.Planner.targets, isAimed))
 }
 
-// with returns the plan whose long delays have a kind.
+// with returns the attempt's plan, with its long delays set to kind.
 func (a attempt) with(kind overlay.Kind) planner.Plan {
 	a.Targets = slices.Clone(a.Targets)
 	for i := range a.long {

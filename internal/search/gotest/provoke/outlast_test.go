@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-func TestASleepIsBrokenAndAGenerousWaitIsNot(t *testing.T) {
+func TestChallengeRejectsASleepButNotAGenerousTimeout(t *testing.T) {
 	const ms = time.Millisecond
 	type test func(delay time.Duration) Trial
 	sleeps := func(d time.Duration) test {

@@ -22,8 +22,9 @@ import (
 // libraryPrefix stands for the folder of the standard library in a failure file.
 const libraryPrefix = "$GOROOT/src/"
 
-// AimsOf returns an aim for each delay of a described run. It is not ok if there are too many, or one has no stack.
-// For a cluster, it returns the aims of the holds.
+// AimsOf returns an aim for each delay of a described run. An aim records the source lines of a delay, so that they can
+// be found after an edit. ok is false if there are too many delays, or if a delay has no stack. For a cluster, AimsOf
+// returns the aims of the holds.
 func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 	if r.Nodes > 0 {
 		return holdAimsOf(p, r.Faults)
@@ -52,7 +53,7 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 }
 
 // anchorsOf returns the innermost line of a stack outside of the standard library, and its next caller in the module.
-// For a goroutine of the standard library, it returns the innermost line that is no part of the operation itself.
+// For a goroutine of the standard library, it returns the innermost line that is not part of the operation itself.
 func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []settings.Anchor) {
 	for _, f := range stack {
 		if len(anchors) == len(shm.Target{}.Spans) || p.Standard(f.File) {
@@ -111,7 +112,7 @@ func (s span) String() string {
 	return fmt.Sprintf("%v-%d", s.first, s.last.Number)
 }
 
-// countWithin returns the number of points whose stacks have all spans.
+// countWithin returns the number of points whose stacks have a frame in each of the spans.
 func countWithin(points []overlay.Taken, spans []span) (n int) {
 	for _, point := range points {
 		if !slices.ContainsFunc(spans, func(s span) bool { return !slices.ContainsFunc(point.Stack, s.has) }) {
@@ -135,7 +136,8 @@ type target struct {
 	place  string
 }
 
-// NewPlanner finds the aims of a failure, which has some choices, in a package. It is not ok if one of them is gone.
+// NewPlanner looks up the aims of a failure in the present code of a package. choices are the failure's recorded
+// choices. It is not ok if the code of an aim is gone.
 func NewPlanner(p gotest.Package, aims []settings.Aim, scope settings.Scope, choices explore.Choices) (Planner, bool) {
 	aimed := Planner{choices: choices}
 	for _, a := range aims {
@@ -186,7 +188,7 @@ func (p Planner) Plan(seed uint64) planner.Plan {
 const maxYields = 128
 
 // draw decides how often and how long a target delays in one run. An edit may change which pass through its lines
-// matters, so the frequencies go from every pass to about one a run.
+// matters, so the frequencies go from every pass to about one pass per run.
 func (t target) draw(random *rand.Rand) shm.Target {
 	t.Seed, t.Most = random.Uint64(), maxYields
 	t.Every = 1 << random.IntN(max(2, bits.Len32(uint32(t.points))))

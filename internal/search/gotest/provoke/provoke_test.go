@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// plannerFor returns the planner, on another machine, for a failure with a delay at a lock in a file.
+// plannerFor returns the planner for a failure that has a delay at a lock in a file, as another machine would make it.
 func plannerFor(t *testing.T, kind overlay.Kind, file string) Planner {
 	t.Helper()
 	aims, ok := AimsOf(gotest.Package{Library: "/go/src", ModuleCache: "/mod"}, overlay.Result{Delays: []overlay.Taken{{

@@ -40,7 +40,7 @@ type baselineRuns struct {
 	ended, failed, stopped int             // A run that was stopped at its limit has not ended, but may have failed.
 	endedUse, stoppedUse   usedTime        // the longest time of a run that has ended, and of a run that was stopped
 	mayHang                bool            // A stopped run has shown that it is not just slow.
-	key                    string          // of the first failure of a run that has ended
+	key                    string          // the key of the first failure among the runs that have ended
 }
 
 func runsOf(r Result) baselineRuns {
@@ -81,7 +81,7 @@ func (runs baselineRuns) plus(more baselineRuns) baselineRuns {
 	}
 }
 
-// Failures returns the number of the baseline's runs that have failed, and that no control has decided.
+// Failures returns the number of the baseline's failing runs that no control run has judged yet.
 func (b Baseline) Failures() int { return b.runs.failed }
 
 // Aside returns the account of the baseline's runs that have not passed. It leaves out the failing runs if the
@@ -117,7 +117,7 @@ func (b Baseline) Aside() account.Account {
 	return a.Plus(account.OfFailed(account.Facts{Doubt: failed}, b.runs.failed).WithKey(b.runs.key))
 }
 
-// Plus returns the baseline with more runs whose reasons are final.
+// Plus returns the baseline with more runs that are already set aside.
 func (b Baseline) Plus(aside account.Account) Baseline {
 	b.runs.aside = b.runs.aside.Plus(aside)
 	return b
@@ -139,9 +139,9 @@ func (b Baseline) After(earlier Baseline) Baseline {
 	return b.And(earlier)
 }
 
-// ReplayBody returns the body for a replay and its similar schedules. The body adds each failing run to aside, which
-// the caller needs if the replay passes. aside also has the trial run of ForReplay if that has failed, and the recorded
-// run if it skips the test.
+// ReplayBody returns the explore.Body that runs the test for a replay, and for the similar schedules that a replay
+// tries. The body adds each failing run to aside, which the caller needs if the replay passes. aside also has the trial
+// run of ForReplay if that run has failed, and the recorded run if it skips the test.
 func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explore.Body, aside *account.Account) {
 	aside = new(t.probed)
 	isRecorded := true

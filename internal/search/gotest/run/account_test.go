@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// drawnHarness ends each process in a way of its own.
+// drawnHarness is a fake Harness that draws at random how each process ends.
 type drawnHarness struct {
 	GoTest
 	t      *rapid.T

@@ -38,16 +38,16 @@ const (
 	Differs                  // two runs with the same choices differ in their verdicts, or in an exact trace
 	AlwaysFails              // the test fails under every schedule that was tried
 	NewerLibrary             // the test uses a version of the library that needs a later version of the command
-	NeedsLinux               // the test needs something that the portable search lacks
-	Writes                   // the test writes a file of the user
-	SometimesWrites          // the test does so under some schedules only
+	NeedsLinux               // the test needs something that the portable search (macOS and Windows) lacks
+	Writes                   // the test writes one of the user's files
+	SometimesWrites          // the test writes one of the user's files, but only under some schedules
 )
 
 // Baseline is what the runs of a test without delays show.
 type Baseline struct {
 	Obstacle Obstacle `json:"-"`
 	Problem  string   `json:"-"` // Problem describes the obstacle, or why a test with OnlySkips skips itself.
-	// Remedy names the servers that the test has looked for in vain, with the flags for them.
+	// Remedy names the servers that the test has failed to reach, with the flags that provide them.
 	Remedy string `json:"remedy,omitempty"`
 	// Found is a failure of the run without delays that counts as a finding. That is so if another schedule passes, or
 	// if plain go test cannot show the failure: a data race, a broken assertion, or any failure of a cluster.
@@ -81,7 +81,8 @@ type Baseline struct {
 	Divisible bool `json:"divisible,omitempty"`
 	Completed int  `json:"completed,omitempty"`
 	Specs     bool `json:"specs,omitempty"` // the subtests are specs of Ginkgo
-	// Concurrent reports that the test has a goroutine that is no subtest, or that a deadline can pass.
+	// Concurrent reports that the test has a goroutine other than its subtests, or that a goroutine can be delayed
+	// until a timer fires.
 	Concurrent bool `json:"concurrent,omitempty"`
 	Parallel   bool `json:"parallel,omitempty"` // the test itself calls Parallel
 	// Diverges reports that the two runs of the baseline had different traces. The test is then either Inexact (see
@@ -104,20 +105,20 @@ type Baseline struct {
 	ruling  account.Reason // why Judge has set aside the failures of this baseline, or of the baseline that it replaces
 }
 
-// NoReason stands for the reason of a test that skips itself without one.
+// NoReason replaces the reason of a test that skips itself without giving a reason.
 const NoReason = "it gives no reason"
 
 // minTimeout is long enough for a test on a busy machine.
 const minTimeout = time.Minute
 
-// otherSchedules is the number of schedules that a test which fails without delays gets to pass.
+// otherSchedules is how many other schedules are tried for a test that fails without delays, to see whether any passes.
 const otherSchedules = 40
 
-// minOtherTime is the least time that the otherSchedules get together.
+// minOtherTime is the smallest time budget for all otherSchedules together.
 const minOtherTime = time.Second
 
 // Examine runs the test twice without delays, each time for at most limit. If the simulated date or the sockets in
-// memory may keep it from passing, it is also examined with the real ones.
+// memory may keep the test from passing, it is also examined with the real date or real sockets.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	t.Timeout = limit
 	return t.withRealDate(ctx, t.withRealSockets(ctx, t.examineCounting(ctx)))
@@ -130,7 +131,7 @@ func (t Test) Reexamine(ctx context.Context, earlier Baseline, limit time.Durati
 	return t.Examine(ctx, limit)
 }
 
-// examineCounting is examine with the account of its runs.
+// examineCounting is like examine, and also counts how the runs have ended.
 func (t Test) examineCounting(ctx context.Context) Baseline {
 	var runs baselineRuns
 	t.saw = func(r Result) { runs = runs.plus(runsOf(r)) }
@@ -139,7 +140,7 @@ func (t Test) examineCounting(ctx context.Context) Baseline {
 	return b
 }
 
-// examine returns the baseline with one date and one kind of sockets.
+// examine returns the baseline for the date and the kind of sockets that t has.
 func (t Test) examine(ctx context.Context) Baseline {
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
@@ -157,14 +158,14 @@ func (t Test) examine(ctx context.Context) Baseline {
 	if first.Failure == nil && t.Traits.OneBaseline != nil && t.Traits.OneBaseline(t) {
 		return b.measured(first)
 	}
-	t.Cluster, t.Inexact = first.OwnCluster, false // A second run that is too slow gets no other try.
+	t.Cluster, t.Inexact = first.OwnCluster, false // A second run that is too slow is not retried.
 	second, err := t.Run(ctx, Options{twin: true})
 	b.Took = min(first.Took, second.Took) // The slower run may have built programs, or started a run server.
 	b.Diverges = second.Hash != first.Hash
 	b.Inexact = b.Inexact || b.Diverges && t.mayBeInexact(first)
 	t.Inexact = b.Inexact
 	switch {
-	case err != nil && t.IsHalted() && first.Failure != nil: // This run, or one beside it, has not cleaned up.
+	case err != nil && t.IsHalted() && first.Failure != nil: // This run, or a concurrent one, has not cleaned up.
 		b.Found = t.found(first, explore.Choices{})
 		return b
 	case sourcetree.Refused(second.Refused):
@@ -192,7 +193,7 @@ func (t Test) examine(ctx context.Context) Baseline {
 	return b.obstructed(AlwaysFails, first.Failure.Key+": "+first.Failure.Message)
 }
 
-// judgeFirst returns what the first run of a test shows by itself.
+// judgeFirst returns the baseline as far as the first run of a test determines it.
 func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
@@ -233,7 +234,8 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 			return b.obstructed(Skips, r.Skipped[skips].Reason)
 		}
 		b.Problem = cmp.Or(r.Skipped[skips].Reason, NoReason)
-	case selectsSubtests && (!hasSubtests || r.lacksNested(below)) && !r.PlaysPrograms: // A program is no subtest.
+	// A program of ops.Check is not a subtest.
+	case selectsSubtests && (!hasSubtests || r.lacksNested(below)) && !r.PlaysPrograms:
 		return b.obstructed(NoRun, noSubtest(below))
 	}
 	return b
@@ -245,8 +247,8 @@ func (t Test) mayNotSkip(r Result, b Baseline) bool {
 		!b.Children && len(b.Notes) == 0 && b.Remedy == ""
 }
 
-// lacksNested reports whether a pattern has matched only the parents of the subtests that it names. The records have
-// just the first level, so this relies on the warning of package testing.
+// lacksNested reports whether a pattern has matched only the parents of the subtests that it names. The run's records
+// have only the first level of subtests, so this relies on the warning of package testing.
 func (r Result) lacksNested(pattern string) bool {
 	return strings.Contains(pattern, "/") && r.specs == 0 &&
 		bytes.Contains(r.Output, []byte("testing: warning: no tests to run\n"))
@@ -257,8 +259,8 @@ func (r Result) concurrent() bool {
 	return r.Records.Uses.Has(shm.UsesGoroutines) || deadline.Possible(r.Result)
 }
 
-// Alone reports whether a run has had only one schedule: its subtests ran one after another, and it had no other
-// goroutine or process, not even in its start.
+// Alone reports whether a run has only one possible schedule: its subtests ran one after another, and it had no other
+// goroutine or process, not even during package initialization.
 func (r Result) Alone() bool {
 	return !r.concurrent() && !r.Records.Uses.Has(shm.UsesParallel|shm.UsesStartGoroutines|shm.UsesProcess)
 }
@@ -358,11 +360,11 @@ func noSubtest(pattern string) string {
 // them, even while the goroutines of earlier programs still use the same clock.
 const maxProgramSteps = 3e7
 
-// SpareSteps is how many more steps than usual a test may have in any case.
+// SpareSteps is the smallest number of steps by which a run may exceed the test's baseline.
 const SpareSteps = 1_000_000
 
-// maxSteps returns how many steps a run of the search may have. A test with more waits for something that never
-// happens, while its timers go on.
+// maxSteps returns how many steps a run of the search may have. A run that exceeds this limit is taken to wait for
+// something that never happens, while its timers keep firing.
 func (b Baseline) maxSteps() uint64 {
 	if b.Programs { // The baseline has run no program, so its steps say nothing.
 		return maxProgramSteps

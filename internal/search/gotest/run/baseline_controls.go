@@ -9,7 +9,7 @@ import (
 )
 
 // Judge asks account.Decide about the failing runs of the baseline. run makes the control runs. The returned baseline
-// has these runs set aside, unless their failure stands.
+// has these runs set aside, unless their failure counts.
 func (b Baseline) Judge(f account.Facts, run func(account.Control) account.Outcome) (_ Baseline, stands bool) {
 	reason := account.Decide(f, run)
 	if reason != "" {
@@ -42,8 +42,8 @@ func (t Test) withRealDate(ctx context.Context, b Baseline) Baseline {
 	})
 }
 
-// replace calls examine if the facts call for a control run. It returns the better of the two baselines, with the runs
-// of both.
+// replace calls examine if the facts call for a control run. It returns the better of the given baseline and the new
+// one, with the runs of both.
 func (t Test) replace(
 	ctx context.Context, own Baseline, facts account.Facts, examine func() (_ Baseline, isBetter bool),
 ) Baseline {
@@ -99,9 +99,9 @@ func (b Baseline) improves(inMemory Baseline) bool {
 	return inMemory.Obstacle != NoObstacle || len(b.Notes)+len(b.Skipped) < len(inMemory.Notes)+len(inMemory.Skipped)
 }
 
-// withPresentDate makes a control run whose clock begins now, as a certificate of today needs. If the failure is gone,
-// it returns the test with that date. Its time of day then does not vary, because the certificate may be valid for only
-// an hour. A test with installed servers keeps the date for which their data was prepared.
+// withPresentDate makes a control run whose clock begins now, for a test that needs a currently valid certificate. If
+// the failure is gone, it returns the test with that date. Its time of day then does not vary, because the certificate
+// may be valid for only an hour. A test with installed servers keeps the date for which their data was prepared.
 func (t Test) withPresentDate(ctx context.Context, before *explore.Failure) (Test, account.Outcome) {
 	dated := t
 	dated.begins = time.Now().UTC().Truncate(time.Second).Add(time.Second)

@@ -44,7 +44,8 @@ const (
 	day            = 24 * time.Hour
 	usualTimeOfDay = time.Duration(shm.Epoch) % day
 	timeVariants   = 1 << 20 // the number of different times for each beginning
-	// minDistance is the shortest time to a boundary. It is about as long as a test binary takes to reach its test.
+	// minDistance is the shortest time between the beginning of a run and a boundary, such as midnight. It is about as
+	// long as a test binary takes to reach its test.
 	minDistance = 64 * time.Microsecond
 )
 
@@ -125,8 +126,8 @@ func (t Test) chooseCollections(chooser choice.Chooser) bool {
 		choice.NewStream(choice.Config, collectionsStream).Ask(chooser, len(collectionWeights), collectionWeights) == 1
 }
 
-// neededConditions returns the conditions of a failing run without those that its failure does not need, which a run
-// that is not shrunk usually has. fails reports whether a run with some choices has the same failure.
+// neededConditions returns the conditions of a failing run that its failure needs. A run that is not shrunk usually has
+// others, too. fails reports whether a run with some choices has the same failure.
 func neededConditions(
 	c narrative.Conditions, choices explore.Choices, fails func(explore.Choices) bool,
 ) narrative.Conditions {

@@ -16,7 +16,7 @@ import (
 
 // This file gathers the facts of a failing run, and makes the control runs that account.Judge asks for.
 
-// trial is a process of a run, with all that is needed to repeat it.
+// trial is one process that was started for a run, with all that is needed to repeat it.
 type trial struct {
 	ctx     context.Context
 	test    Test
@@ -60,11 +60,12 @@ func (t trial) runWithControls() trial {
 	return t
 }
 
-// facts returns what windtunnel has done to a failing run.
+// facts returns the ways in which windtunnel has interfered with a failing run, and so may have caused its failure.
 func (t trial) facts() account.Facts {
 	isLeak := verdict.SymptomOf(t.Failure) == verdict.Leak
 	return account.Facts{
-		// Goroutines of a preempted start may launch others during the test, which then look leaked.
+		// If package initialization was preempted, its goroutines may start other goroutines during the test, which
+		// then look leaked.
 		PreemptedStart: isLeak && t.process.Sharing.Preempts,
 		Leaks:          isLeak && t.Passed && t.Nodes == 0 && t.options.prepare == nil,
 		ShortWorkload:  t.failsAfterShortWorkload(), MayBeRare: t.mayBeRare(), Timeout: t.timeout(),
@@ -133,14 +134,14 @@ func (t trial) outcomeOf(c trial) account.Outcome {
 	switch {
 	case c.err != nil && t.ctx.Err() == nil:
 		return account.Unclear
-	case c.err != nil, t.Failure.Same(c.Failure): // An interrupted run is counted as such.
+	case c.err != nil, t.Failure.Same(c.Failure): // An interrupted run is counted as interrupted elsewhere.
 		return account.Stands
 	}
 	return account.Gone
 }
 
-// awaitTimers gives the goroutines that are left the time until their timers fire. The control run replaces the trial
-// if some of them have ended, so that a report names only the goroutines that stay.
+// awaitTimers repeats the run, and lets the leftover goroutines wait until their timers fire. The control run replaces
+// the trial if some of these goroutines have ended, so that a report names only the goroutines that stay.
 func (t trial) awaitTimers() (trial, account.Outcome) {
 	c := t
 	c.process.AwaitsTimers = true
@@ -162,7 +163,8 @@ func (t trial) failsAfterShortWorkload() bool {
 		(f.Who == "" || f.Who == nodes.TestName)
 }
 
-// withLongestWorkload repeats the run with workloads of full length, and adds a gap if the failure is gone.
+// withLongestWorkload repeats the run with workloads of full length, and notes a gap in what was checked if the failure
+// is gone.
 func (t trial) withLongestWorkload() (trial, account.Outcome) {
 	t.options.fullLength = true
 	c, outcome := t.rerun()
@@ -173,14 +175,15 @@ func (t trial) withLongestWorkload() (trial, account.Outcome) {
 	return c, outcome
 }
 
-// mayBeRare reports whether a wrong result of a program may be random. The control run for that takes seconds, so a
-// test gets no further one once a wrong result is confirmed.
+// mayBeRare reports whether a wrong result of a program may also occur at random, in rare sequential runs. The control
+// run for that takes seconds, so a test gets no further control runs once a wrong result is confirmed.
 func (t trial) mayBeRare() bool {
 	confirmed := t.test.hasWrongResult
 	return t.Program != nil && t.Program.Kind == program.WrongResult && confirmed != nil && !confirmed.Load()
 }
 
-// withMoreSequentialRuns returns the control run only if the result turns out to be random in rare cases.
+// withMoreSequentialRuns repeats the run with more sequential runs of the program. It returns the control run only if
+// the wrong result turns out to occur at random.
 func (t trial) withMoreSequentialRuns() (trial, account.Outcome) {
 	c := t
 	c.options.Play.rareControl, c.process.Sharing.NewProcess, c.process.Env = true, true, slices.Clone(c.process.Env)
@@ -193,7 +196,7 @@ func (t trial) withMoreSequentialRuns() (trial, account.Outcome) {
 	return t, account.Stands
 }
 
-// timeout returns what a delay until a timer fired has to do with the failure.
+// timeout returns how the failure is related to a delay that lasted until a timer fired.
 func (t trial) timeout() account.Timeout {
 	if !deadline.Taken(t.Result.Result) || t.options.prepare != nil { // A debugger starts only once.
 		return account.NoTimeout
@@ -211,8 +214,8 @@ func (t trial) timeout() account.Timeout {
 	return account.TimeoutExplains
 }
 
-// withEarlyTimeout lets the same timer fire before the first step of the delayed goroutine that it concerns. The
-// failure is gone only if there is such an earlier step, and the test then passes.
+// withEarlyTimeout makes a control run in which the same timer fires earlier: before the delayed goroutine's first step
+// with that timer pending. The failure is gone only if there is such an earlier step, and the test then passes.
 func (t trial) withEarlyTimeout() (trial, account.Outcome) {
 	delays, ok := deadline.Control(t.Result.Result)
 	if !ok {

@@ -50,7 +50,7 @@ func TestALongerWorkloadThatPassesExcusesNothing(t *testing.T) {
 	require.Contains(t, r.Replaced.Lines()[1], "set For")
 }
 
-func TestARunThatItsServerHasStoppedMustNeedThatTimeAgain(t *testing.T) {
+func TestTimeoutInARunServerIsCheckedInANewProcess(t *testing.T) {
 	for repeated, doubts := range map[time.Duration]string{time.Millisecond: "1 run timed out", 6 * time.Second: ""} {
 		h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
 			if !p.Sharing.NewProcess {
@@ -65,9 +65,9 @@ func TestARunThatItsServerHasStoppedMustNeedThatTimeAgain(t *testing.T) {
 	}
 }
 
-func TestARunThatHasBlockedInItsServerMustBlockAgain(t *testing.T) {
+func TestBlockingInARunServerIsCheckedInANewProcess(t *testing.T) {
 	for _, c := range []struct {
-		served, fresh time.Duration // asleep
+		served, fresh time.Duration // time spent asleep in the run server, and in a fresh process
 		blocked       int
 		doubts        string
 	}{
@@ -171,7 +171,7 @@ func TestAReplayThatFailsAfterARealWaitIsNoPass(t *testing.T) {
 	require.Equal(t, account.OfAside(account.Unconfirmed, 1), *aside)
 }
 
-func TestABusyMachineTakesNoScheduleFromAFailingBaseline(t *testing.T) {
+func TestFailingBaselineTriesAllSchedulesOnABusyMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := 0
 		h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {

@@ -90,7 +90,7 @@ func (t Test) DebugNode(
 }
 
 func (t Test) runInDebugger(ctx context.Context, choices explore.Choices, o Options) error {
-	t.Try(ctx, choices) // A debugger starts only once, so find out first whether the run needs a copy.
+	t.Try(ctx, choices) // A debugger starts only once, so first find out whether the run needs copied folders.
 	t.Timeout, o.Chooser = maxDebug, choice.NewReplayer(choices, nil)
 	_, err := t.Run(ctx, o)
 	return err

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// deadlineEvery says that one blind run in this many draws a delay until a timer fires.
+// deadlineEvery says that one blind run in this many draws a delay until a timer fires. In a blind run, the seed draws
+// all delays.
 const deadlineEvery = 8
 
 // deadlineFrequency returns overlay.Strategy.Deadline for the blind run of a seed. A run has at most one delay until a
@@ -27,8 +28,8 @@ func isDeadline(d overlay.Delay) bool { return d.Point != 0 && d.Kind == overlay
 
 func drawsDeadline(t shm.Target) bool { return t.Ranks == 0 && t.Kind == shm.Deadline }
 
-// withoutDelays returns a process without the delays whose kind is from or a longer kind. It also keeps the process
-// from drawing a delay until a timer fires.
+// withoutDelays returns a process without the delays of the kind from, and without all longer delays. It also keeps the
+// process from drawing a delay until a timer fires.
 func withoutDelays(p overlay.Run, from overlay.Kind) overlay.Run {
 	p.Strategy.Deadline = 0
 	p.Delays = slices.DeleteFunc(slices.Clone(p.Delays), func(d overlay.Delay) bool {
@@ -57,7 +58,8 @@ func classOf(r Result) deadline.Class {
 	return deadline.Abort
 }
 
-// IsFault reports whether a failure is a data race, or one by which the runtime or package sync rejects an operation.
+// IsFault reports whether a failure is a data race, or a crash in which the runtime or package sync rejects an
+// operation.
 func IsFault(f *explore.Failure) bool {
 	if s := verdict.SymptomOf(f); s == verdict.DataRace || s == verdict.FatalError {
 		return true

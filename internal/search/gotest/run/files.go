@@ -19,7 +19,7 @@ func (t Test) Tree() *sourcetree.Tree {
 }
 
 // startInView runs a process, with the private folders that its writes need. See package sourcetree. If a write is
-// refused all the same, the result ends at that write, and refusal is set.
+// still refused, the result ends at that write, and refusal is set.
 func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Result, refusal, err error) {
 	request := sourcetree.Request{Package: t.Package, Test: t.Name, Once: o.prepare != nil || o.debugger != nil}
 	unjudged := t.Tree().Run(ctx, request, func(ctx context.Context, view sourcetree.View) sourcetree.Ending {
@@ -45,7 +45,8 @@ func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Resu
 	})
 	switch {
 	case sourcetree.Refused(unjudged):
-		if r.Nodes > 0 && !p.OutlastsRefusal { // The run would have ended before the write if these had come first.
+		// A failure before the write would have ended the run, so these records came after it.
+		if r.Nodes > 0 && !p.OutlastsRefusal {
 			r.Records.Node, r.Assertions = nil, nil
 		}
 		return r, unjudged, err
@@ -61,11 +62,12 @@ func (r Result) hasCleanedUp() bool {
 	return !isCutShort && r.Records.Has(records.Ended, records.EndedFailed) || r.Passed && !r.Ran
 }
 
-// IsHalted reports whether no further run starts, because one in place has ended without its cleanup. A failure can
-// then be neither repeated nor shrunk.
+// IsHalted reports whether no further run starts, because a run in the user's own folders has ended without its
+// cleanup. A failure can then be neither repeated nor shrunk.
 func (t Test) IsHalted() bool { return t.Tree() != nil && t.Tree().Err() != nil }
 
-// useUserPaths removes the paths of a copy from all that a report or a failure file may show.
+// useUserPaths replaces the paths of private copies by the user's paths, in all that a report or a failure file may
+// show.
 func (r *Result) useUserPaths(view sourcetree.View) {
 	r.Output = []byte(view.UserPaths(string(r.Output)))
 	r.Records.Dump, r.Records.Entries = view.UserPaths(r.Records.Dump), slices.Clone(r.Records.Entries)

@@ -5,14 +5,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A test is inexact if something real has a part in its runs: a child process, the kernel's sockets, or whatever has
-// made the runs of its baseline differ. Its runs are compared by their verdicts instead of their traces.
+// A test is inexact if something outside the simulation affects its runs: a child process, the kernel's sockets, or
+// whatever has made the runs of its baseline differ. Its runs are compared by their verdicts instead of their traces.
 
-// inexactTries is how often a run of an inexact test is made until its failure comes again.
+// inexactTries is how often, at most, a run of an inexact test is made to reproduce its failure.
 const inexactTries = 5
 
-// mayBeInexact reports whether a run is of a kind that can be searched without repeating exactly. The faults of nodes
-// and the programs of ops.Check cannot.
+// mayBeInexact reports whether a run is of a kind that can be searched even if it does not repeat exactly. Runs with
+// faults on nodes, and runs of ops.Check, must repeat exactly.
 func (t Test) mayBeInexact(r Result) bool {
 	return t.With == nil && r.Nodes == 0 && !r.OwnCluster && !r.PlaysPrograms
 }

@@ -25,10 +25,10 @@ type UnknownFlagError string
 
 func (e UnknownFlagError) Error() string { return "its tests have no flag " + string(e) }
 
-// unknownFlag matches what package flag prints about such a flag.
+// unknownFlag matches what package flag prints about an undefined flag.
 var unknownFlag = regexp.MustCompile(`(?m)^flag provided but not defined: -(\S+)`)
 
-// refusedFlag returns the argument of the user that the output of a test binary refuses, or "".
+// refusedFlag returns the user's flag that a test binary has rejected in its output, or "".
 func (t Test) refusedFlag(output string) UnknownFlagError {
 	match := unknownFlag.FindStringSubmatch(output)
 	for _, arg := range t.OwnArgs {
@@ -42,7 +42,8 @@ func (t Test) refusedFlag(output string) UnknownFlagError {
 // listTimeout limits how long a test binary may take to list its tests: its init functions and TestMain run first.
 const listTimeout = time.Minute
 
-// exampleLine matches an Example or a fuzz target in the output of -test.list. These have no records.
+// exampleLine matches an Example or a fuzz target in the output of -test.list. The patched package testing writes no
+// records for these.
 var exampleLine = regexp.MustCompile(`(?m)^(Example|Fuzz)[\pL\d_]*$`)
 
 // List implements Harness. It includes the Examples and fuzz targets, which no search runs. The binary lists its tests
@@ -78,7 +79,7 @@ func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error
 		return nil, err
 	case len(listed) > 0 && r.Failure != nil && t.RunUnchanged(ctx) != account.Stands:
 		return nil, fmt.Errorf("its TestMain has failed once, but not again:\n%s", gotest.Clip(output, 20))
-	case len(listed) > 0: // If TestMain fails after each listing, the runs of the tests judge that.
+	case len(listed) > 0: // If TestMain fails after every listing, the runs of the tests will report that.
 		return gotest.Select(pattern, append(listed, examples...)), nil
 	case r.TimedOut:
 		return nil, fmt.Errorf("its test binary does not list its tests within %v: an init function or TestMain "+

@@ -17,7 +17,7 @@ type model struct {
 	lacks settings.Features
 }
 
-// lastModel is the last version of the machine. Later changes are features.
+// lastModel is the last numbered version of the machine. Later changes are flags in settings.Features.
 const lastModel = 4
 
 var currentModel, firstModel, secondModel, thirdModel = model{}, older(1), older(2), older(3)
@@ -33,11 +33,13 @@ func modelOf(file explore.File) model {
 	return model{lacks: settings.UsualFeatures &^ c.Features}
 }
 
-// precedesThird reports whether runs had no conditions yet, and keys were derived from the output of tests.
+// precedesThird reports whether m is the first or the second model. In these, runs had no conditions (see
+// conditions.go), and keys were derived from the output of tests.
 func (m model) precedesThird() bool { return m == firstModel || m == secondModel }
 
-// guestModel is the version of the simulation of installed servers. Files without it were recorded when these had other
-// timings and no disks. Their choices may no longer lead to their failures, so a replay that passes proves nothing.
+// guestModel is the version of the simulation of installed servers. Files without this version were recorded when those
+// servers had other timings and no disks. Their choices may no longer lead to their failures, so a replay that passes
+// proves nothing.
 const guestModel = 2
 
 // settings returns what the failure file of a run with some installed servers needs to run it again.

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Planned is a run of a search, with the plan that repeats it. Its seed alone may not.
+// Planned is a run of a search, with the plan that repeats it. The seed alone may not be enough to repeat it.
 type Planned struct {
 	Test Test
 	Plan planner.Plan
@@ -32,7 +32,8 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 		}
 	})
 	p.Outcome = body(choice.NewSeeded(p.Seed), false)
-	// Record repeats a new failure anyway, and the failing runs of a cluster are its most expensive ones.
+	// Skip the determinism check for a failing run of a cluster: such runs are the most expensive, and Record repeats a
+	// new failure anyway.
 	if r.TimedOut || p.Index%twinEvery != 0 || p.Test.Inexact || p.Test.Cluster && p.Outcome.Failure != nil ||
 		p.Test.IsHalted() {
 		return r, nil
@@ -66,7 +67,8 @@ func (p Planned) Record(ctx context.Context) explore.Found {
 	return found
 }
 
-// explore runs a campaign of this one run, to reuse the campaign's determinism check and its recording of failures.
+// explore runs a campaign that consists of only this run, to reuse the campaign's determinism check and its recording
+// of failures.
 func (p *Planned) explore(body explore.Body, twinEvery int) explore.Report {
 	reports, _ := explore.Campaign{ // The campaign is valid.
 		Scenarios: []explore.Scenario{{Name: p.Scenario, Body: body}}, Base: p.Seed, Seeds: 1, Parallel: 1,
@@ -78,7 +80,8 @@ func (p *Planned) explore(body explore.Body, twinEvery int) explore.Report {
 // applyTo returns the options with which a run follows the plan.
 func (p *Planned) applyTo(o Options, answered func(choice.Choice, int)) Options {
 	plan := p.Plan
-	// The nodes of a cluster have many points: only the runs that delays are added to pay for recording them.
+	// The nodes of a cluster have many points, and recording them is costly. So only the runs to which the planner adds
+	// delays record them.
 	o.visits = !o.Describe && !plan.Final() && (!p.Test.Cluster || plan.Quiet && len(plan.Aims) == 0)
 	if !plan.Blind() || plan.Seed != p.Seed {
 		o.Chooser, o.schedule, o.mutated = plannedChooser{plan, answered}, scheduleOf(plan), !plan.Blind()

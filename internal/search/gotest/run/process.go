@@ -23,12 +23,13 @@ func (t trial) runChecked() trial {
 	return t
 }
 
-// served returns the test's name in the pool of run servers, and the key of the run's failure, which may be empty.
+// served returns how the pool of run servers identifies the test, and the key of the run's failure, which may be empty.
 func (t trial) served() (_ runserver.Test, key string) {
 	return runserver.Test{Binary: t.process.Binary, Pattern: t.process.Test}, t.key()
 }
 
-// needsRepeat reports whether a server has stopped the run, the failure of a served run is new, or an audit is due.
+// needsRepeat reports whether a run of a run server must be repeated in a new process: the server has stopped the run,
+// the run's failure is new, or a periodic check of the server is due.
 func (t trial) needsRepeat() bool {
 	_, isStopped := errors.AsType[runserver.StoppedError](t.err)
 	return isStopped || t.err == nil && t.Sharing.Served && t.test.RunServers.NeedsRepeat(t.served())
@@ -45,8 +46,8 @@ func (t trial) inNewProcess() trial {
 		if control == account.InNewProcess {
 			return t.outcomeOf(fresh)
 		}
-		// Repeat the run in a server. If another run has meanwhile shown that the server differs, the repetition is
-		// not served, and so proves nothing.
+		// Repeat the run in a server. If another run has meanwhile excluded the test from run servers, the repetition
+		// uses a new process, and so proves nothing.
 		again := t.runProcess()
 		return account.GoneIf(again.err != nil || again.Sharing.Served && !again.Failure.Same(t.Failure))
 	})
@@ -90,8 +91,8 @@ func (u usedTime) max(other usedTime) usedTime {
 	return usedTime{max(u.cpu, other.cpu), max(u.slept, other.slept)}
 }
 
-// outlasts reports whether a process that was stopped has used much more time than its repetition, which has ended.
-// The two have then done different things, and the first might never have ended.
+// outlasts reports whether a process that was stopped has used much more time than its repetition, which has ended. The
+// two have then done different things, and the stopped process might never have ended.
 func (u usedTime) outlasts(ended usedTime) bool {
 	const factor, noise = 3, 100 * time.Millisecond
 	return u.cpu > factor*ended.cpu+noise || u.slept > factor*(ended.cpu+ended.slept)+noise
@@ -106,7 +107,7 @@ func (t trial) runProcess() trial {
 	return t
 }
 
-// start is runProcess without the judgment of a refused write.
+// start is like runProcess, but returns a refused write as refusal instead of judging it.
 func (t trial) start() (_ trial, refusal error) {
 	t.Result, refusal, t.err = t.test.startInView(t.ctx, t.process, t.options)
 	return t.withVerdict(), refusal
@@ -138,7 +139,7 @@ func (t trial) withVerdict() trial {
 		t.countSpecs(t.test.Name)
 	}
 	t.hideSecrets(t.test.Package.Secrets, t.process.Describe)
-	// No baseline has played these programs, so nothing says how long they should take.
+	// No baseline has run these programs, so nothing says how long they should take.
 	if t.test.Programs && t.TimedOut && !t.CheckFailed && len(t.Records.Race) == 0 {
 		t.Verdict, t.Aside = verdict.Verdict{PlaysPrograms: true}, account.TimedOut
 	}

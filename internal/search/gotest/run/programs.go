@@ -2,19 +2,19 @@ package run
 
 import "github.com/windtunnel/windtunnel/internal/abi/program"
 
-// A test that calls Check of package sim/ops generates concurrent programs. A run of the search plays some of them,
+// A test that calls Check of package sim/ops generates concurrent programs. A run of the search executes some of them,
 // each under several schedules. When one fails, the search reduces the program first, and then the delays of a run that
-// plays only this program, once.
+// executes only this program, once.
 
 const (
-	programsOfRun = 8  // A run of the search plays this many programs.
+	programsOfRun = 8  // A run of the search executes this many programs.
 	runsOfProgram = 15 // runs of each program
 	runsOfTry     = 40 // Each program of a Play runs this often.
 )
 
 // Play selects the programs of a run.
 type Play struct {
-	Test     string // the test or subtest that plays the programs; empty if the run generates them
+	Test     string // the test or subtest that executes the programs; empty if the run generates them
 	Programs []string
 	Specify  bool // report what Programs[0] does sequentially, instead of running it concurrently
 

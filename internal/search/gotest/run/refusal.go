@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// This file says what a refused write means for a run and for a baseline.
+// This file decides what a refused write means for a run and for a baseline. A write is refused if it would change one
+// of the user's files; see package sourcetree.
 
 // writerIn returns the code of a refused write: the innermost line of the module or, without one, of a dependency.
 func (t Test) writerIn(log records.Log) sourcetree.Writer {
@@ -43,9 +44,9 @@ func isMain(f records.Frame) bool { return f.Function == "main.main" }
 // denial matches the text of the error that a refused write gets.
 var denial = regexp.MustCompile(`(?i)permission denied|EACCES`)
 
-// afterRefusal judges a trial whose run ends at a refused write. A failure before that write stands. Otherwise the run
-// is repeated to its end, because tests often save evidence just before they fail. It has no verdict if it then passes,
-// does not end, or reports the refusal itself.
+// afterRefusal judges a trial whose run ends at a refused write. A failure before that write counts. Otherwise the run
+// is repeated to its end, because tests often save evidence just before they fail. The trial has no verdict if it then
+// passes, does not end, or reports the refusal itself.
 func (t trial) afterRefusal(refusal error) trial {
 	if t.err != nil && (t.ctx.Err() != nil || t.needsRepeat()) ||
 		t.hasFailed() && (t.CheckFailed || len(t.Records.Race) > 0 || t.Failure.Invariant) {
@@ -66,8 +67,8 @@ func (t trial) afterRefusal(refusal error) trial {
 	return t
 }
 
-// withOtherSchedules completes the baseline of a test whose first run has had a refused write. If another schedule has
-// none, the write may be a symptom of a bug, so the test cannot just be left out.
+// withOtherSchedules completes the baseline of a test whose first run has had a refused write. If another schedule does
+// not attempt the write, the write may be a symptom of a bug, so the test cannot just be left out.
 func (t Test) withOtherSchedules(ctx context.Context, b Baseline, first Result) Baseline {
 	if first.Alone() {
 		return b
@@ -91,7 +92,8 @@ func (t Test) withOtherSchedules(ctx context.Context, b Baseline, first Result) 
 }
 
 // DescribeLeftover returns the end of a message about a test whose runs may disturb each other. It names the last file
-// that a run uses in a folder of all runs, such as /tmp, and that stays there. It is empty if there is none.
+// that a run uses in a folder that all runs share, such as /tmp, and that the run leaves behind. It is empty if there
+// is no such file.
 func (t Test) DescribeLeftover(ctx context.Context) string {
 	if t.Cluster || t.With != nil || t.Tree() == nil {
 		return ""

@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// RefusedError is the error for a run in which the test has asked the simulated Docker for something that it lacks.
-// Such a run is neither a failure nor a pass.
+// RefusedError is the error for a run in which the test has asked the simulated Docker for a feature that the
+// simulation lacks. Such a run is neither a failure nor a pass.
 type RefusedError struct{ What []string }
 
 func (e *RefusedError) Error() string {
@@ -24,7 +24,8 @@ func (e *RefusedError) Error() string {
 
 const dockerCommand = "the command docker (it serves only Go libraries)"
 
-// refusalOf returns nil if nothing was refused before the test had failed.
+// refusalOf returns a RefusedError for the refused requests of a run. It returns nil if nothing was refused before the
+// test failed.
 func refusalOf(r overlay.Result, refused []nodes.Refusal) error {
 	if r.DockerCommand {
 		refused = append(slices.Clip(refused), nodes.Refusal{What: dockerCommand})
@@ -42,8 +43,9 @@ func refusalOf(r overlay.Result, refused []nodes.Refusal) error {
 	return &RefusedError{what}
 }
 
-// serverAt returns the value of --with for the server that usually has a port, and its name, or nothing. Compose files
-// and CI often move a database to a port nearby, or to one that ends with the usual number.
+// serverAt returns the value of --with and the name of the server that usually listens on a port, or empty strings. It
+// also accepts a port that is near the usual number, or ends with it, because Compose files and CI often move a
+// database there.
 func serverAt(port int) (flag, name string) {
 	const nearby = 10
 	isLike := func(usual int) bool { return port%10_000 >= usual && port%10_000 < usual+nearby || port/10 == usual }
@@ -66,7 +68,8 @@ func namesDockerHost(note string) bool {
 	return address != "" && strings.HasSuffix(note, " "+address)
 }
 
-// SplitNotes separates what a test has wanted from outside from what the simulation lacks.
+// SplitNotes separates the notes about what a test has tried to reach outside from the notes about what the simulation
+// lacks.
 func SplitNotes(notes []string) (outside, lacking []string) {
 	for _, note := range notes {
 		list := &outside
@@ -96,7 +99,7 @@ func DescribeNotes(test string, notes []string) (lines string) {
 // firstRandomPort begins the range from which Linux gives ports to sockets that ask for none.
 const firstRandomPort = 32768
 
-// Remedy says what a test has lacked in a run, and which flag gives it that. It is empty if nothing is known.
+// Remedy says what a test has lacked in a run, and which flag provides it. It is empty if nothing is known.
 func (t Test) Remedy(r Result) string {
 	hasDocker := t.With != nil && t.With.hasDocker()
 	var flags, names, limits []string
@@ -105,7 +108,7 @@ func (t Test) Remedy(r Result) string {
 		sought = append(slices.Clip(sought), shm.DockerPort)
 	}
 	for _, port := range sought {
-		if port >= firstRandomPort && r.Records.Uses.Has(shm.UsesProcess) { // probably the port of a child
+		if port >= firstRandomPort && r.Records.Uses.Has(shm.UsesProcess) { // probably the port of a child process
 			continue
 		}
 		flag, name := serverAt(port)

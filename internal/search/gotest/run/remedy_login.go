@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
 )
 
-// The errors of PostgreSQL, whose quotes a log may have escaped, and what pgx puts in front of them.
+// These patterns match the login errors of PostgreSQL, whose quotes a log may have escaped, and the text that pgx puts
+// before them.
 var (
 	unknownUser     = regexp.MustCompile(`password authentication failed for user \\?"([\w.-]+)`)
 	unknownDatabase = regexp.MustCompile(`database \\?"([\w.-]+)\\?" does not exist`)

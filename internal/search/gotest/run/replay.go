@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// maxReplay is how long the replay of a test may take. The search measures each test, a replay does not.
+// maxReplay is how long the replay of a test may take. A search derives the limit from the test's baseline, but a
+// replay has no baseline.
 const maxReplay = 5 * time.Minute
 
 // ForReplay returns the test with the settings that reproduce a failure. It also returns the file with the key that its
@@ -26,7 +27,8 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 		t.NeedsLinux = err
 	} else if err == nil { // Any other error recurs in the replay, which reports it.
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
-		// The recorded date holds unless it makes the test fail in another way, as after the renewal of a certificate.
+		// Use the recorded date unless it makes the test fail in another way, as it may after a certificate was
+		// renewed.
 		if !t.begins.IsZero() && probe.Failure != nil && !StoredIn(t.Package, file).Is(probe.Failure) {
 			probe.Aside = account.Decide(account.Facts{SimulatedDate: true}, func(account.Control) (o account.Outcome) {
 				t, o = t.withPresentDate(ctx, probe.Failure)
@@ -94,12 +96,13 @@ func (t Test) ReplayCluster(
 
 // StoredIn returns the failure of a file, with the positions that its lines have in the package now.
 func StoredIn(p gotest.Package, file explore.File) verdict.Stored {
-	file.Failure.Message = p.Secrets.Hide(file.Failure.Message) // as in the runs with which it is compared
+	file.Failure.Message = p.Secrets.Hide(file.Failure.Message) // The runs with which it is compared are redacted, too.
 	return verdict.StoredIn(p, file, HasGuessedKey(file))
 }
 
-// FormerKeys returns the failure of a run with some choices, and the keys that the version of a stored failure may have
-// given to it. It returns nothing, without a run, if no version has named such failures differently.
+// FormerKeys returns the failure of a run with some choices, and the keys that this failure may have had in the version
+// of windtunnel that wrote the stored failure. It returns nothing, and makes no run, if no version has named such
+// failures differently.
 func (t Test) FormerKeys(
 	ctx context.Context, stored verdict.Stored, choices explore.Choices,
 ) (*explore.Failure, []string) {
@@ -113,8 +116,8 @@ func (t Test) FormerKeys(
 	return r.Failure, stored.FormerKeys(r.Verdict, r.Output)
 }
 
-// HasGuessedKey reports whether a failure file is of a version that derived keys from the output of tests. The same
-// failure may have another key now.
+// HasGuessedKey reports whether a failure file was written by a version that derived keys from the output of tests. The
+// same failure may have another key now.
 func HasGuessedKey(file explore.File) bool {
 	return modelOf(file).precedesThird() && !file.Failure.Invariant
 }

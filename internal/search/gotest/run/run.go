@@ -52,10 +52,11 @@ type Result struct {
 	Triggers   []nodes.Trigger // A fault could have been aimed at these events of a cluster.
 	OwnCluster bool            // the test has started nodes by package sim/cluster
 	Took       time.Duration   // Took is real time.
-	// Refused is the error of Run if that is a *RefusedError, a portable.NeedsLinux, or a refused write. It also
-	// has the refused write of a run that has a Failure after it, and no error.
+	// Refused is the error of Run if that error is a *RefusedError, a portable.NeedsLinux, or a refused write. If a run
+	// fails after a refused write, Run returns no error, but Refused still has that write.
 	Refused error
-	// Aside says why the run's outcome does not count. If it is set, even a run without a Failure is no pass.
+	// Aside says why the run's outcome does not count. If it is set, even a run without a Failure does not count as
+	// passed.
 	Aside account.Reason
 	// Replaced has the other processes of the run that have failed, with the reasons why they do not count.
 	Replaced account.Account
@@ -79,7 +80,7 @@ func (r Result) Unjudged() error {
 	return nil
 }
 
-// whyNoPass returns why a run without a failure is no pass, or "".
+// whyNoPass returns why a run without a failure still does not count as passed, or "".
 func (r Result) whyNoPass() account.Reason {
 	var tally assertions.Tally
 	tally.Add(assertions.OfRun(r.Result, false))
@@ -107,7 +108,7 @@ func (r Result) SkipsAll() bool {
 	})
 }
 
-// hasUnskipped reports whether a top-level test has ended more often than it has skipped itself. It runs twice if
+// hasUnskipped reports whether a top-level test has ended more often than it has skipped itself. A test runs twice if
 // TestMain calls Run twice, or if the external test package has a test of the same name.
 func (r Result) hasUnskipped(test string) bool {
 	counts := map[records.Kind]int{}
@@ -265,7 +266,7 @@ func (t Test) startAlone(ctx context.Context, run overlay.Run) (overlay.Result, 
 		run.Sharing.Obstacle = "the test binary has a library of assertions"
 	}
 	var before []overlay.Assertion
-	run.Writes.AtRefusal(func() { before, _ = log.Read() }) // Without reports, no assertion has failed before.
+	run.Writes.AtRefusal(func() { before, _ = log.Read() }) // If the log cannot be read, no assertion has failed yet.
 	result, err := run.Start(ctx)
 	if run.EndsAtRefusal() {
 		result.Assertions = before

@@ -65,8 +65,8 @@ func (t Test) Explains(simpler, f *explore.Failure) bool {
 	return f != nil && t.Same(simpler, f) && verdict.OperationsOf(f).Include(verdict.OperationsOf(simpler))
 }
 
-// ShrinkBody returns the runs of the test for shrinking a failure. Package explore compares only keys, so every other
-// failure gets another key here.
+// ShrinkBody returns the explore.Body that runs the test while a failure is shrunk. Package explore compares only keys,
+// so the body gives every other failure a different key.
 func (t Test) ShrinkBody(ctx context.Context, cause *explore.Failure) explore.Body {
 	body := t.Scenario(ctx).Body
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
@@ -78,7 +78,8 @@ func (t Test) ShrinkBody(ctx context.Context, cause *explore.Failure) explore.Bo
 	}
 }
 
-// body returns the runs of the test, which follow a plan unless that is nil. It calls saw after each run.
+// body returns the explore.Body that runs the test. Its runs follow planned, unless that is nil. It calls saw after
+// each run.
 func (t Test) body(ctx context.Context, planned *Planned, saw func(Result)) explore.Body {
 	var hasNodes atomic.Bool // Only a run with nodes can change its schedule while it runs.
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {

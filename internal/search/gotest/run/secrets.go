@@ -14,7 +14,7 @@ import (
 // This file keeps the secrets of a command line out of reports. Failure files and printed commands have
 // ${secrets.NAME} in their place, which stands for an environment variable.
 
-// public returns w without its secrets, and the variables that have them.
+// public returns w without its secrets, and the environment variables that hold those secrets.
 func (w With) public() (With, *redact.Variables) {
 	const minUnique = 12 // A shorter value, as in DESKTOP_SESSION=ubuntu, may have other meanings.
 	v := &redact.Variables{Lookup: os.LookupEnv}
@@ -52,7 +52,8 @@ func hasValueOf(value string) func(redact.Variable) bool {
 	return func(v redact.Variable) bool { return v.Value == value }
 }
 
-// HasSetupOf reports whether two values have the same setup command, of which one may have variables for its secrets.
+// HasSetupOf reports whether w and other have the same setup command. Either command may have variables in place of its
+// secrets.
 func (w With) HasSetupOf(other With) bool { return expand(w.Setup) == expand(other.Setup) }
 
 // PublicArgs returns the arguments of a test or a service without their secrets.
@@ -107,8 +108,9 @@ func expand(text string) string {
 	return expanded[0]
 }
 
-// hideSecrets removes secrets from the texts of a run that has its verdict. The message that identifies a failure loses
-// only the secrets that all runs know, but a described run learns further ones from its traffic.
+// hideSecrets removes secrets from the texts of a run that has its verdict. A described run learns further secrets from
+// its traffic. But a message that identifies a failure must be the same in every run, so only the secrets that all runs
+// know are removed from it.
 func (r *Result) hideSecrets(known *redact.Secrets, isDescribed bool) {
 	if known == nil {
 		return
@@ -122,7 +124,7 @@ func (r *Result) hideSecrets(known *redact.Secrets, isDescribed bool) {
 	if r.Failure != nil {
 		f := *r.Failure
 		f.Message, f.Stack = known.Hide(f.Message), known.Hide(f.Stack)
-		if f.Invariant { // Its key alone identifies it.
+		if f.Invariant { // The key alone identifies a broken invariant.
 			f.Message = r.Secrets.Hide(f.Message)
 		}
 		r.Failure = &f

@@ -48,8 +48,8 @@ func (w With) ServiceServers() (all []journey.Server, err error) {
 	return all, nil
 }
 
-// OrAnySQLite returns the servers of a service whose user may have named no database. The service is then started all
-// the same, because only that shows which file of SQLite it opens.
+// OrAnySQLite returns the servers of a service whose user may have named no database. The service is still started
+// then, because only a run shows which SQLite file it opens.
 func (w With) OrAnySQLite() With {
 	servers, err := w.servers()
 	isSQL := func(s nodes.LocalServer) bool { return s.IsSQLite() || len(s.Logins) > 0 }
@@ -59,7 +59,7 @@ func (w With) OrAnySQLite() With {
 	return w
 }
 
-// HasSQLite reports whether a value names a file of SQLite, which only a service can have.
+// HasSQLite reports whether a value of --with names an SQLite file. Only a service of windtunnel races can have one.
 func (w With) HasSQLite() bool {
 	servers, _ := w.servers() // Validate reports the error.
 	return slices.ContainsFunc(servers, nodes.LocalServer.IsSQLite)

@@ -29,7 +29,7 @@ type sharedKey struct {
 	control.Shared
 }
 
-// maxSharedBytes bounds the memory of SharedResults, which then begins anew.
+// maxSharedBytes bounds the memory of SharedResults. At this size, it is cleared.
 const maxSharedBytes = 256 << 20
 
 // get returns the cached result for a key, or else calls compute and caches its result. Errors are not cached.
@@ -58,8 +58,8 @@ func (s *SharedResults) get(key sharedKey, compute func() ([]byte, error)) ([]by
 	return result()
 }
 
-// computeShared runs the test with the default choices, and returns the result that it leaves, or nil. It has
-// the files of the run that waits for it.
+// computeShared runs the test with the default choices, and returns the shared result that the run writes, or nil. The
+// run uses the same folders as waiting, which is the run that waits for the result.
 func (t Test) computeShared(ctx context.Context, shared control.Shared, waiting overlay.Run) ([]byte, error) {
 	folder, err := group.TempFolder("shared")
 	if err != nil {

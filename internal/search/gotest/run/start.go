@@ -16,8 +16,8 @@ import (
 )
 
 // The start of a run is the initialization of its packages and TestMain. By default it follows the seed of the run.
-// Most runs of a search have the common start instead, with the seed 0, so that one run server can make them all.
-// That is a recorded choice, and does not depend on whether a server makes the run.
+// Most runs of a search have the common start instead, with the seed 0, so that one run server can make them all. The
+// kind of start is a recorded choice, and does not depend on whether a server makes the run.
 
 const (
 	programStream     = "program"
@@ -28,11 +28,11 @@ const (
 	// ownStartEveryTimed replaces ownStartEvery if the start has goroutines, or if both the start and the test read the
 	// clock. In that case, only a run with its own start can have another time of day.
 	ownStartEveryTimed = 8
-	// ownStartEveryRandom replaces both if the start draws random numbers, which may decide all that the test draws,
-	// or if only the start has goroutines.
+	// ownStartEveryRandom replaces both values above if the start draws random numbers, which may determine all random
+	// numbers of the test, or if only the start has goroutines.
 	ownStartEveryRandom = 2
-	// costlyStart is the CPU time from which a start's random numbers and goroutines no longer make own starts more
-	// frequent: they would take most of the search.
+	// costlyStart is the CPU time above which a start is too costly to be repeated more often, even if it has random
+	// numbers or goroutines. Own starts would then take most of the search.
 	costlyStart = 100 * time.Millisecond
 )
 
@@ -118,7 +118,7 @@ func firstKey(kind choice.Kind, stream string) string {
 	return choice.Choice{Kind: kind, Stream: choice.NewStream(kind, stream)}.Key()
 }
 
-// withStart returns a process with its kind of start, its conditions and its work.
+// withStart returns the process with its kind of start, its conditions (see conditions.go), and its work for ops.Check.
 func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 	common, chooser := t.chooseCommonStart(o.Chooser), o.Chooser
 	if common && t.start.UsesClock {
@@ -139,7 +139,8 @@ func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 	return p
 }
 
-// workVariables returns the first environment variable of a process, and what replaces it after a common start.
+// workVariables returns the environment variable that tells ops.Check what to run. atStart is its value when the
+// process starts, and later replaces that value after a common start.
 func (t Test) workVariables(p overlay.Run, play Play) (atStart, later string) {
 	work := t.work(p.Seed, play).Variable()
 	if !p.Sharing.CommonStart || play.Test != "" {
@@ -159,7 +160,8 @@ func MayNeedOwnStart(choices explore.Choices) bool {
 
 // RepeatsBySeed reports whether a search that begins with the seed of a failing run has that failure at once.
 func (t Test) RepeatsBySeed(ctx context.Context, found explore.Found) bool {
-	if found.Index == 0 || found.Outcome.Failure.Blocked { // No plan changes the first run. A blocked run takes long.
+	// The planner never changes the first run. A blocked run would take long to repeat.
+	if found.Index == 0 || found.Outcome.Failure.Blocked {
 		return found.Index == 0
 	}
 	r, err := t.Run(ctx, Options{Chooser: choice.NewSeeded(found.Seed)})

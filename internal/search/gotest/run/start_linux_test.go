@@ -64,7 +64,8 @@ func startProcess(t *testing.T, p overlay.Run) overlay.Result {
 	return r
 }
 
-// repeatable removes what differs between two new processes, too: addresses from before the start, and CPU time.
+// repeatable removes from a result what differs even between two new processes: addresses from before the start, and
+// CPU time.
 func repeatable(r overlay.Result) overlay.Result {
 	r.Output, _, _ = bytes.Cut(r.Output, []byte("stacks:"))
 	r.Sharing.StartCPU, r.Sharing.CPU, r.Sharing.Slept = 0, 0, 0
@@ -126,7 +127,7 @@ func checkAlone(t *testing.T, p gotest.Package) {
 	}
 }
 
-// A served baseline still shows a start that does not repeat.
+// A baseline that uses a run server still detects a start that is not deterministic.
 func checkFirstRuns(t *testing.T, p gotest.Package) {
 	for _, start := range []string{"settle", "pid"} {
 		test, diverging := searched(t, p, "TestStart", "-start="+start), 0
@@ -175,7 +176,7 @@ func checkObstacles(t *testing.T, p gotest.Package) {
 	require.Contains(t, process.Sharing.Pool.Cost(p.Binary).Obstacle, "starts a process")
 }
 
-// Neither a short limit nor an obstacle of one test takes the server from the others.
+// Neither a short limit nor an obstacle of one test keeps the other tests from using the run server.
 func checkOtherTestsStayServed(t *testing.T, p gotest.Package) {
 	process := unusualRun(t, p, "TestProcess", "-start=announce")
 	other := process
@@ -197,8 +198,10 @@ func checkOtherTestsStayServed(t *testing.T, p gotest.Package) {
 
 func checkRepeats(t *testing.T, p gotest.Package) {
 	onlyServed, always := searched(t, p, "TestPid"), searched(t, p, "TestStart")
-	always.Name = "TestFails"                           // Its own baseline would try other seeds.
-	for _, served := range []bool{false, false, true} { // no server yet, repeated, confirmed
+	always.Name = "TestFails" // A baseline of TestFails would try other seeds.
+	// The first run has no server yet, and the second is repeated in a new process, which confirms the server for the
+	// third.
+	for _, served := range []bool{false, false, true} {
 		require.Nil(t, runSeed(t, onlyServed, 1).Failure)
 		r := runSeed(t, always, 1)
 		require.NotNil(t, r.Failure)
@@ -243,7 +246,7 @@ func unusualRun(t *testing.T, p gotest.Package, name string, args ...string) ove
 	return process
 }
 
-// A rank applies even if its number equals the kind Deadline.
+// A goroutine's scheduling rank applies even if its number equals the value of overlay.Deadline.
 func checkGivenRank(t *testing.T, p gotest.Package) {
 	process := unusualRun(t, p, "TestStart")
 	process.DelaySeed, process.Strategy = 1, overlay.Strategy{Ranked: 1}

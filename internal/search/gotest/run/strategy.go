@@ -2,7 +2,7 @@ package run
 
 import "github.com/windtunnel/windtunnel/internal/search/overlay"
 
-// strategy returns how many delays the blind run of a seed has.
+// strategy returns how many delays a run has whose seed draws all of them.
 func (t Test) strategy(seed uint64) overlay.Strategy {
 	switch {
 	case t.Programs:

@@ -63,7 +63,7 @@ type Test struct {
 	RunServers   *runserver.Pool  // If it is nil, each run is a new process.
 	CommonStarts bool             // most seeds draw the common start
 
-	saw    func(Result)    // is called with each run; nil if runs may be concurrent
+	saw    func(Result)    // called with each run; nil if runs may be concurrent
 	probed account.Account // see ReplayBody
 
 	noOtherSchedules bool // see Reexamine
@@ -80,7 +80,7 @@ type Profile struct {
 	EndsAll  bool
 	Programs bool // the test generates programs by package sim/ops; Name may select one: "TestPool/Put;Close"
 	Cluster  bool // the test starts nodes by package sim/cluster
-	// Inexact says that runs with the same choices may differ, so a failure counts only if it comes again.
+	// Inexact says that runs with the same choices may differ, so a failure counts only if it recurs.
 	Inexact bool
 	// Races is what Traits.Recorded gave to the replayed failure file. It is empty in a search.
 	Races settings.Document
@@ -129,7 +129,7 @@ type Harness interface {
 	Start(ctx context.Context, t Test, p overlay.Run, o Options) (Result, error)
 }
 
-// Traits say how the runs of a kind of tests differ from the runs of a Go test, which has the zero value.
+// Traits say how the runs of a kind of test differ from the runs of a Go test, which has the zero value.
 type Traits struct {
 	UsualConditions bool // Runs have neither another time of day nor short reads.
 	JudgedAtEnd     bool // A run that breaks an invariant still has its full length.

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-func TestARunFailsIfOnlyItOutlastsGoTest(t *testing.T) {
+func TestARunFailsIfItExceedsGoTestsTimeoutButItsBaselineDoesNot(t *testing.T) {
 	const over = GoTestTimeout + time.Second
 	delay := func(kind overlay.Kind) []overlay.Taken {
 		return []overlay.Taken{{Delay: overlay.Delay{Point: 1, Kind: kind}}}

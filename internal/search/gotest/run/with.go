@@ -108,7 +108,7 @@ func checkVariable(variable string) error {
 	return nil
 }
 
-// maxServers leaves the other ports of shm.Local to containers.
+// maxServers is low enough to leave some ports of shm.Local for containers.
 const maxServers = 8
 
 // servers returns a server for each port, without Docker. The first server of a kind is named after the kind, and later
@@ -275,7 +275,7 @@ func (w With) Flags() string {
 	return text.String()
 }
 
-// WithOf returns the servers with which a failure was recorded; they are not set if it had none.
+// WithOf returns the servers with which a failure was recorded. If it had none, w.IsSet is false.
 func WithOf(file explore.File) (w With, err error) {
 	if stored := settings.Read(file.Config).With; stored != "" {
 		if err := settings.Decode(stored, &w); err != nil {

@@ -40,7 +40,7 @@ func (w With) Prepare(ctx context.Context) (*Localhost, error) {
 	return &Localhost{w, local, servers}, nil
 }
 
-// String says which servers there are, in lines.
+// String lists the servers, in several lines.
 func (l *Localhost) String() string {
 	var all []string
 	for i, s := range l.servers {
@@ -59,7 +59,8 @@ func (l *Localhost) String() string {
 	return strings.Join(all, "")
 }
 
-// Notices returns in lines how the servers that runs have started since the previous call differ from their images.
+// Notices returns lines that say how the servers differ from their Docker images. It covers the servers that runs have
+// started since the previous call.
 func (l *Localhost) Notices() string {
 	if l == nil {
 		return ""

@@ -41,8 +41,8 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 	}
 }
 
-// reach collects what the runs of a test say about their own coverage. It has each distinct record of the kinds
-// Unreached, Panicked and Reached.
+// reach collects what the runs of a test report as checked or not checked. It has each distinct record of the kinds
+// records.Unreached, records.Panicked and records.Reached.
 type reach []records.Entry
 
 func (r *reach) add(log records.Log) {
@@ -58,7 +58,7 @@ func (r *reach) has(kind records.Kind, name string) bool {
 	return slices.ContainsFunc(*r, func(e records.Entry) bool { return e.Kind == kind && e.Name == name })
 }
 
-// gaps returns what no run has reached.
+// gaps returns an account that lists, as not checked, what no run has reached.
 func (r *reach) gaps() (a account.Account) {
 	for _, e := range *r {
 		switch {
@@ -72,8 +72,8 @@ func (r *reach) gaps() (a account.Account) {
 	return a
 }
 
-// accountOf returns the account of all runs of a test: of its baseline, its enumeration and its campaign. unseeded has
-// the failures of the baseline and the enumeration.
+// accountOf returns the account of all runs of a test: its baseline, its enumeration (see enumerate.go) and its
+// campaign. unseeded has the failures of the baseline and the enumeration.
 func (r *roster) accountOf(report *Report, unseeded []explore.Found) account.Account {
 	test, passed := r.tests[report.Scenario], r.passed[report.Scenario]
 	a := report.account.Plus(r.examined[report.Scenario].Aside())
@@ -106,7 +106,7 @@ func (e *Engine) countFailures(report *Report) {
 	}
 }
 
-// countFailed adds failing runs to an account. Their failure f stands: no control run has explained it away.
+// countFailed adds failing runs to an account. Their failure f counts: no control run has explained it away.
 func countFailed(a *account.Account, test run.Test, f *explore.Failure, runs int) {
 	a.AddFailed(account.Facts{Accepted: test.Accepts != nil && test.Accepts(f)}, runs)
 }
@@ -213,8 +213,8 @@ func (e *Engine) printVerdict() error {
 		e.env.printf("cannot tell: %s may be a bug; fix it, or accept its file\n", f.Key)
 		return fmt.Errorf("the search has no verdict: %s: %s", f.Key, f.Note)
 	}
-	// Having no passing run is no error for a shard, because the merge judges all shards together, or if an accepted
-	// failure has only been replayed.
+	// A search without any passing run is usually an error. It is not for a shard, because the merge judges all shards
+	// together, nor if all tests skip themselves, nor if an accepted failure has only been replayed.
 	mayBeVacuous := e.env.Shard.Count() > 1 || e.roster.onlySkips() || accepted
 	if objection := a.Objection(accepted); objection != "" && (!a.IsVacuous() || !mayBeVacuous) {
 		return fmt.Errorf("the search has no verdict: %s", objection)

@@ -31,7 +31,7 @@ func (f fakeHarness) Start(context.Context, run.Test, overlay.Run, run.Options) 
 	return f.end()
 }
 
-// fakeRun returns a process that has ended in some way.
+// fakeRun returns the result of a process that has ended as end says.
 func fakeRun(end string) (r run.Result, _ error) {
 	switch end {
 	case "pass":
@@ -152,7 +152,7 @@ func TestARefusalAfterTheBaselineIsNamed(t *testing.T) {
 	require.Contains(t, report.account.Lines()[0], "refused write /etc/shop")
 }
 
-func TestAShardPassesOnItsUnderExploredTests(t *testing.T) {
+func TestAShardReportsItsUnderExploredTestsToTheMerge(t *testing.T) {
 	e := New(t.Context(), Config{})
 	e.result.Tests = []Searchable{{Runs: enoughRuns}}
 	require.Zero(t, e.shardGaps())
@@ -162,7 +162,7 @@ func TestAShardPassesOnItsUnderExploredTests(t *testing.T) {
 	require.Contains(t, e.shardGaps().Lines()[1], "only 50% (--min-searched asks for 100%)")
 }
 
-// unbuiltTests opens any file without a build.
+// unbuiltTests is a suite that opens any failure file without building it.
 type unbuiltTests struct{ GoTests }
 
 func (unbuiltTests) Open(context.Context, *Build, explore.File) error { return nil }

@@ -15,8 +15,9 @@ import (
 // The search for a flaky test runs it in groups with the tests that can disturb it; see Config.Beside.
 
 // groupsAround returns groups that each end with one test. before and after have the other tests of its package in
-// source order. A test joins if it may still be running: an earlier one that has goroutines or, for a parallel test,
-// any test that is parallel or has goroutines. The tests that go test runs closest to it come first.
+// source order. Another test joins a group if it may be running at the same time: an earlier test that has goroutines
+// or, if test is parallel, any test that is parallel or has goroutines. The tests that go test runs closest to test
+// come first.
 func groupsAround(test member, before, after []member) (groups [][]string) {
 	others := before
 	if test.parallel {
@@ -37,8 +38,8 @@ func groupsAround(test member, before, after []member) (groups [][]string) {
 	return groups
 }
 
-// searchBeside searches the groups around each of some tests. They get all of Config.For: on a busy machine, the
-// baselines of the neighbors would leave them only a few runs.
+// searchBeside searches the groups around each of some tests. The groups get all of Config.For, not counting the
+// baselines of the other members. On a busy machine, those baselines would leave time for only a few runs.
 func (s *scheduler) searchBeside(tests []*candidate) (n neighborhood) {
 	began := time.Now()
 	var groups []*candidate
@@ -68,11 +69,11 @@ func (s *scheduler) searchBeside(tests []*candidate) (n neighborhood) {
 	return n
 }
 
-// isOfNeighbor reports whether a failure of a group is known to be that of another member than the last one: a check of
-// that member fails, or the failure also occurs without the last one.
+// isOfNeighbor reports whether a failure of a group is known to belong to a member other than the last, which is the
+// wanted test. That is so if a check of such a member fails, or if the failure also occurs without the last member.
 func (s *scheduler) isOfNeighbor(group run.Test, found explore.Found) bool {
 	cause, members := found.Outcome.Failure, gotest.Neighbors(group.Name)
-	if cause.Blocked { // Its delays are not known.
+	if cause.Blocked { // A blocked run is killed, so its delays are not known.
 		return false
 	}
 	r, err := group.Run(s.env.ctx, run.Options{Chooser: choice.NewReplayer(found.File.Choices, nil)})
@@ -102,7 +103,7 @@ func (s *scheduler) groupsBeside(c *candidate, limit time.Duration, n *neighborh
 	members, took, until := make([]member, len(names)), c.baseline.Took, time.Now().Add(limit)
 	others := make([]*run.Baseline, len(names))
 	inParallel(s.env.Parallel, len(names)-1, func(i int) {
-		i = (at - 1 - i + len(names)) % len(names) // The nearest earlier test is the first.
+		i = (at - 1 - i + len(names)) % len(names) // Begin with the nearest earlier test.
 		if left := time.Until(until); left > 0 && s.env.ctx.Err() == nil {
 			others[i] = new(s.build.Test(c.test.Package, names[i]).Examine(s.env.ctx, max(left/2, minFirstLimit)))
 		}

@@ -12,9 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// reportBroken accounts for the tests that have failed in every run. Their control, plain go test, needs another build
-// of all dependencies, so it follows the search. A test needs no control if failsPlainly reports that the plain run has
-// had its failure. That failure is then a finding, and the test is returned.
+// reportBroken accounts for the tests that have failed in every run. Their control run is plain go test, which needs
+// another build of all dependencies, so it comes after the search. A test needs no control if failsPlainly reports that
+// the plain run has had its failure. That failure is then a finding, and the test is returned.
 func (r *roster) reportBroken(failsPlainly func(run.Test, *explore.Failure) bool) (failed []*candidate) {
 	for _, c := range r.broken {
 		test, b := c.baseline.Configure(c.test), *c.baseline
@@ -69,7 +69,7 @@ func (r *roster) canTryPlainly(test run.Test, b run.Baseline) bool {
 }
 
 // wantsOutside reports whether a test has tried to reach something that the sandbox blocks. The control, plain go test,
-// is sandboxed too, so it cannot show whether the block has caused a failure.
+// is sandboxed too, so it cannot show whether the sandbox has caused a failure.
 func wantsOutside(b run.Baseline) bool {
 	outside, _ := run.SplitNotes(b.Notes)
 	return len(outside) > 0 || b.Remedy != ""
@@ -94,7 +94,8 @@ func (r *roster) tryPlainly(
 	case plain.Failed == 0:
 		return b, likelyCause(test, b), plain
 	}
-	if private := test.Tree().DescribePrivate(test.Package, test.Name); private != "" { // So has the control.
+	// The control run has had these private folders, too.
+	if private := test.Tree().DescribePrivate(test.Package, test.Name); private != "" {
 		return b, ", perhaps because it writes files, and so runs " + private + "; if go test passes, " +
 			sourcetree.InPlaceAdvice, plain
 	}

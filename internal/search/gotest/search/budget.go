@@ -4,8 +4,9 @@ import "time"
 
 // This file divides Config.For between the plan, the search and the reports of a suite that sets Build.Began.
 
-// chargePlan returns how much of the time is used up when the search begins. The search keeps at least half, because
-// the plan cannot be cut short: all shards need the same one.
+// chargePlan returns how much of the time is used up when the search begins. The suite's planning of its tests cannot
+// be cut short, because all shards need the same plan. So it is charged at most half of the time, and the search keeps
+// the rest.
 func (s *scheduler) chargePlan() time.Duration {
 	if s.build.Began.IsZero() {
 		return 0

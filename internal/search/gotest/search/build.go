@@ -64,7 +64,8 @@ type Build struct {
 // Config returns the settings of the search.
 func (b *Build) Config() Config { return b.env.Config }
 
-// PrepareOverlay writes the overlay of the toolchain of a folder, and returns the modules that it works on there.
+// PrepareOverlay writes the overlay for the toolchain of a folder, and returns the main modules of the go command in
+// that folder.
 func (b *Build) PrepareOverlay(folder string) (modules []string, err error) {
 	if b.Folder, err = group.TempFolder("build"); err != nil {
 		return nil, err
@@ -203,7 +204,7 @@ func (b *Build) testBinaries() (paths []string) {
 	return paths
 }
 
-// SayBuilding prints that a long build still runs, until stop is called.
+// SayBuilding prints progress lines during a long build, until stop is called.
 func (b *Build) SayBuilding() (stop func()) {
 	return b.env.sayProgress(func() string { return "compiling" + firstBuild })
 }
@@ -224,7 +225,7 @@ const firstBuild = "; the first time, that includes all dependencies and takes a
 // flags returns the flags of go test for the build.
 func (t Config) flags() []string { return gotool.Build{Tags: t.Tags, Race: t.Race}.Flags() }
 
-// Secrets returns what reports hide. Before the first run, a suite with servers may add its own.
+// Secrets returns what reports hide. Before the first run, a suite with servers may add its own secrets.
 func (b *Build) Secrets() *redact.Secrets { return b.secrets }
 
 // Test returns a test with the flags of this search, whose nodes run its programs.
@@ -329,7 +330,7 @@ func (b *Build) isRemoved(scenario string) bool {
 	return err == nil && len(names) == 0
 }
 
-// lacksTests reports whether an import path is in the module of a package, and has no test files there.
+// lacksTests reports whether an import path is in the same module as the package beside, and has no test files there.
 func lacksTests(beside gotest.Package, path string) bool {
 	below, inModule := strings.CutPrefix(path+"/", beside.ModulePath+"/")
 	if !inModule || beside.Module == "" {

@@ -29,9 +29,9 @@ type Campaign struct {
 	Parallel   int           // If it is 0, there is one run per core.
 	LongDelays bool          // goroutines may be delayed for longer than overlay.MaxStall
 	Busy       bool          // see planner.Options
-	Exhaustive bool          // A test with one schedule gets all its runs, too, to vary its random numbers.
+	Exhaustive bool          // Even a test with only one schedule gets all its runs, which vary its random numbers.
 	UntilQuiet int           // a test's search ends after this many runs without anything new; 0: no limit
-	OwnStarts  int           // how many of a test's first seeds have their own start; MaxInt: all
+	OwnStarts  int           // how many of a test's first seeds run package initialization anew; MaxInt: all
 	Knowledge  *Knowledge    // the corpus, and what is learned; may be nil
 	// Each is called with every run when it ends, by one goroutine at a time.
 	Each func(run.Planned)
@@ -46,7 +46,7 @@ type Campaign struct {
 	Settled func(run.Test) bool
 }
 
-// firstOwnStarts is the usual Campaign.OwnStarts, with which a short search varies the start, too.
+// firstOwnStarts is the usual Campaign.OwnStarts. It lets even a short search vary package initialization and TestMain.
 const firstOwnStarts = 8
 
 // Searched is a test with what is known of it.
@@ -54,7 +54,7 @@ type Searched struct {
 	Test   run.Test
 	Took   time.Duration // A run without delays takes this long.
 	Alone  bool          // no other goroutine runs beside the test
-	Before Progress      // Earlier calls have made this progress.
+	Before Progress      // the progress that earlier calls of the command have made
 	orders Orders
 	notes  []string // see run.Baseline
 	part   bool     // the test is a subtest of a suite
@@ -63,7 +63,7 @@ type Searched struct {
 	suspected bool // see candidate
 }
 
-// Report is what a search has found of a test.
+// Report is what a search has found out about a test.
 type Report struct {
 	explore.Report
 	Progress Progress        // with the progress of earlier calls
@@ -77,7 +77,7 @@ type Knowledge struct {
 	Stored planner.Corpus // The search starts from this corpus.
 	Held   planner.Places // The search starts with what these places say about earlier holds.
 
-	mu     sync.Mutex // also guards the sharing of the search
+	mu     sync.Mutex // also guards the running campaign; see the type sharing
 	guides map[string]*planner.Planner
 }
 
@@ -112,7 +112,8 @@ func (s Campaign) Explore(ctx context.Context, tests []Searched) []Report {
 	return shared.finish(ctx)
 }
 
-// explore runs the tests that were added and are in focus, for some time or until none is left. A later call continues.
+// explore runs the tests that were added and that f selects, for some time or until none needs more runs. A later call
+// continues.
 func (s *sharing) explore(ctx context.Context, limit time.Duration, f focus) {
 	total := limit * time.Duration(s.Parallel)
 	s.until, s.share, s.focus, s.turns.current = time.Now().Add(limit), divide(s.tests, total), f, nil
@@ -138,7 +139,7 @@ func (s *sharing) finish(ctx context.Context) []Report {
 		reports[i] = Report{seen.report, s.tests[i].Progress, seen.unjudged, seen.earlier, seen.account}
 		slices.SortFunc(seen.failures, func(a, b *failure) int { return a.simplest.Index - b.simplest.Index })
 		for _, f := range seen.failures {
-			found := f.first // To record the run of a cluster again would cost several runs.
+			found := f.first // Recording the run of a cluster again would cost several runs.
 			if !f.simplest.Test.Cluster || found.Outcome.Failure == nil || found.Index != f.simplest.Index {
 				found = f.simplest.Record(ctx)
 			}
@@ -175,7 +176,7 @@ type sharing struct {
 	tests []contender
 	seen  []seen
 
-	refunded   time.Duration // the sum of all refunds
+	refunded   time.Duration // the total time by which refund has extended the search
 	refundedAt time.Time     // the time of the latest refund
 	longest    time.Duration // the longest run, with its repetitions
 	longestOf  string        // the scenario of that run
@@ -197,7 +198,8 @@ type seen struct {
 	unjudged error // see Report
 }
 
-// failure counts the runs that have one identity, and whose operations include the operations of its simplest run.
+// failure counts the runs that have one verdict.Identity. For programs of ops.Check, a run belongs to it only if the
+// run's operations include the operations of the failure's simplest run.
 type failure struct {
 	identity   verdict.Identity
 	operations verdict.Operations
@@ -309,7 +311,7 @@ func (s *sharing) ready() (chosen int, wait bool) {
 	}
 }
 
-// maxSkippedRuns ends the search of a test that has passed in no run.
+// maxSkippedRuns is the number of runs after which the search of a test ends if no run has passed.
 const maxSkippedRuns = 2 * enoughRuns
 
 // isOver reports whether the search of a test should end, as contender.over records.

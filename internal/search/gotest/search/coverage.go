@@ -9,12 +9,12 @@ import (
 // has had a run in this search, too.
 type Coverage struct {
 	Searched int `json:"searched"`
-	Hardly   int `json:"hardly"` // tests with fewer than enoughRuns runs that count
+	Hardly   int `json:"hardly"` // under-explored tests, with fewer than enoughRuns runs that count
 	Not      int `json:"not"`
 	Skipped  int `json:"skipped,omitempty"` // how many of the tests in Not skip themselves
 	NoTime   int `json:"no_time,omitempty"` // how many of the tests in Not have had no time
 	Unsent   int `json:"unsent,omitempty"`  // how many of the tests in Not come from Traits.Unsent
-	// Uncounted says how many of the tests in Hardly have had enoughRuns runs, of which too few count.
+	// Uncounted says how many of the tests in Hardly have had enoughRuns runs, but too few runs that count.
 	Uncounted int `json:"uncounted,omitempty"`
 }
 
@@ -102,7 +102,8 @@ func (c Coverage) Percent() int {
 	return 100 * c.Searched / c.All()
 }
 
-// String describes the coverage in a line, whose beginning is the same for every search: CI can look for it.
+// String describes the coverage in a line. The line begins in the same way for every search, so that CI can look for
+// it.
 func (c Coverage) String() string { return c.describe("test") }
 
 // describe is String with another noun for a test.
@@ -126,7 +127,8 @@ func (c Coverage) describe(noun string) string {
 	return line + ")"
 }
 
-// caveat says that a search without failures has not seen everything. It is empty if all tests were searched.
+// caveat returns the remark that a search without failures has left some tests unsearched or under-explored. It is
+// empty if all tests were searched.
 func (c Coverage) caveat(noun string) string {
 	if c.Searched == c.All() {
 		return ""

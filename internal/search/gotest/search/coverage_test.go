@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestCoverageCountsWhatWasHardlySearched(t *testing.T) {
+func TestCoverageCountsUnderExploredTests(t *testing.T) {
 	r := Result{Tests: []Searchable{
 		{Test: "TestOften", Runs: enoughRuns},
 		{Test: "TestOftenWithEarlierCalls", Runs: 1, Earlier: enoughRuns - 1},

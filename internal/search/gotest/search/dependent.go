@@ -26,7 +26,7 @@ func (r *roster) earlierTests(test run.Test, b run.Baseline) []string {
 	}
 }
 
-// admitDependent admits the tests that have always failed alone, and that pass after earlier tests.
+// admitDependent adds to the campaign the tests that have always failed alone, but that pass after earlier tests.
 func (s *scheduler) admitDependent(tests []*candidate) {
 	for _, c := range tests { // In the order of the source, because an earlier test may itself be dependent.
 		at := slices.Index(s.roster.broken, c)

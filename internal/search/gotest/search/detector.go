@@ -25,7 +25,7 @@ type detector struct {
 	engines     map[string]*Engine // by package
 }
 
-// engineOf returns the engine of a package, which may not have built it yet.
+// engineOf returns the engine for a package. That engine may not have built the package yet.
 func (d *detector) engineOf(p gotest.Package) *Engine {
 	if d.engines[p.Path] == nil {
 		c := d.env.Config
@@ -50,7 +50,7 @@ const (
 )
 
 // reproduce returns the findings of a short search for those failures of a plain run that are data races. It leaves out
-// what else fails, because the search has failed in any case.
+// other failures, because the data race already fails the whole search.
 func (d *detector) reproduce(p gotest.Package, failures []plainrun.Failure) []explain.Finding {
 	var tests []string
 	for _, f := range failures {

@@ -39,7 +39,7 @@ type Config struct {
 	Changed          string // If it names a git commit, only tests that may differ since then are searched.
 	Tags             string
 	Args             []string // the flags of the tests themselves, as after -args
-	BuildFlags       []string // further flags of go build, which GOFLAGS already has
+	BuildFlags       []string // further flags of go build; GOFLAGS already includes them
 	Race, Short      bool
 	Outside          bool   // connections to other machines are allowed
 	Leaks            bool   // goroutines that every run leaves behind are failures
@@ -75,7 +75,7 @@ type Config struct {
 	// test. Other failures are reported, too. Wanted, Postpones and MayBeTimeout are called concurrently, and with
 	// failures that may not be shrunk yet.
 	Wanted func(explain.Finding) bool
-	// Postpones, if it is set, selects the failures that hide a wanted one; see run.Test.Postpones.
+	// Postpones, if it is set, selects the failures that hide a wanted failure; see run.Test.Postpones.
 	Postpones func(explain.Finding) bool
 	// MayBeTimeout, if it is set, selects the failures that get a control run without long delays.
 	MayBeTimeout func(explain.Finding) bool
@@ -83,7 +83,7 @@ type Config struct {
 	Accepts         func(*explore.Failure) bool
 	OutlastsOldWait func(run.Result) bool
 
-	Shard    shards.Shard     // decides which tests are searched; Base is the shard's own
+	Shard    shards.Shard     // decides which tests are searched; Base is already specific to the shard
 	Folder   string           // If it is set, new failure files go to this absolute path.
 	Failures string           // see gotest.Package.Failures
 	Recorder *shards.Recorder // records the search in Folder; nil without one
@@ -101,7 +101,7 @@ type env struct {
 	ctx      context.Context
 	traits   Traits
 	problems []error
-	group    string // the neighbors that are searched instead of single tests; see asGroup
+	group    string // the group of tests that is searched instead of single tests; see asGroup
 }
 
 func (e *env) printf(format string, args ...any) { fmt.Fprintf(e.Out, format, args...) }
@@ -198,7 +198,8 @@ func (e *Engine) Close() {
 	usercache.Trim()
 }
 
-// Search is Find, and then prints the failures or the verdict. It also returns an error if there is neither.
+// Search calls Find, and then prints the failures or the verdict. It also returns an error if there is neither a
+// failure nor a verdict.
 func (e *Engine) Search() (Result, error) {
 	r, err := e.Find()
 	if !e.concluded {
@@ -238,7 +239,7 @@ func (e *Engine) Find() (Result, error) { return e.finish(e.searchAll()) }
 func (e *Engine) SearchWith(config Config) (Result, error) {
 	config.Race, config.With = e.env.Race, e.env.With
 	next := newEngine(e.env.ctx, config, *e.build)
-	if config.Pattern == e.env.Pattern { // The earlier search has already made the first runs with their own starts.
+	if config.Pattern == e.env.Pattern { // The earlier search has already made the runs of Campaign.OwnStarts.
 		next.scheduler.ownStarts = 0
 	}
 	return next.finish(next.searchBuilt(next.build.Packages))
@@ -273,7 +274,7 @@ func (e *Engine) searchAll() error {
 	return e.concludePlain(err)
 }
 
-// concludePlain ends a search that has simulated no test, for the reason err, with what its plain runs show.
+// concludePlain ends a search that could simulate no test because of err. It reports what the plain runs show.
 func (e *Engine) concludePlain(err error) error {
 	e.result.Base = e.env.Base
 	e.plain.finish(&e.result)
@@ -369,7 +370,7 @@ func (e *Engine) conclude() error {
 	e.result.Findings = e.reducer.reportAll(reports)
 	e.result.Unwritten = e.replayer.unwritten
 	e.result.Other = e.replayer.aside.Plus(ofGroups)
-	if len(e.result.Findings) > 0 { // The search has reported what fails.
+	if len(e.result.Findings) > 0 { // With findings, the failing runs near a replay count as failed.
 		e.result.Other = e.result.Other.Confirm(account.NearReplay)
 	}
 	e.plain.finish(&e.result)
@@ -459,8 +460,8 @@ func (e *Engine) HasRaceDetector() bool { return e.env.Race }
 // Reached reports for each line of Config.Watch whether a run has reached it.
 func (e *Engine) Reached() []bool { return e.build.counters.Reached() }
 
-// HadKey reports whether a released version, which derived keys from the output of tests, may have given a key to a
-// finding of SearchAgain. It replays the file of the finding.
+// HadKey reports whether a finding of SearchAgain may have had the given key in a released version that derived keys
+// from the output of tests. It replays the file of the finding.
 func (e *Engine) HadKey(f explain.Finding, key string) bool {
 	file, err := explore.ReadFile(f.File)
 	if err != nil {

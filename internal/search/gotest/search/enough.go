@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 )
 
-// adviseTime returns a line with the --for that would be enough, if the time has left tests under-explored.
+// adviseTime returns a line that suggests a large enough --for, if tests are under-explored for lack of time.
 func (s *scheduler) adviseTime(r Result) string {
 	lacksTime := func(t Searchable) bool {
 		isFew := t.Runs < s.env.Seeds && !t.inDoubt() && Result{Tests: []Searchable{t}}.Coverage().Hardly > 0
@@ -63,8 +63,9 @@ func needOf(oneRun time.Duration, alone bool) time.Duration {
 	return oneRun * (baselineRuns + enoughRuns)
 }
 
-// enoughTime returns a round Config.For in which each test gets the time that it needs. unknown counts the tests that
-// have not run; each is taken to need the mean of the others. The time given has not been enough.
+// enoughTime returns a round value of Config.For in which each test gets the time that it needs. unknown counts the
+// tests that have not run; each is assumed to need the mean of needs. given is the time of this search, which was not
+// enough.
 func enoughTime(needs []time.Duration, unknown, cores int, given time.Duration) time.Duration {
 	var sum, longest time.Duration
 	for _, need := range needs {

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Enumeration is what a Suite gets for its systematic search, which precedes the random runs.
+// Enumeration is what a Suite gets for its systematic search, which tries the orders of database statements one by one
+// before the random runs.
 type Enumeration struct {
 	Base       uint64
 	Seeds      int
@@ -36,13 +37,14 @@ type Orders struct {
 	Count int    `json:"count"`
 	All   bool   `json:"all"`
 	Bound string `json:"bound,omitempty"` // the limit that has ended the enumeration
-	// NeverMet says that the service seems to have one worker, so that no number of runs is enough.
+	// NeverMet says that concurrent requests never overlapped. The service seems to have only one worker, so no number
+	// of runs is enough.
 	NeverMet bool `json:"never_met,omitempty"`
 	// Suspected says that a random run has not passed, and cannot be replayed.
 	Suspected bool `json:"suspected,omitempty"`
 	// Unjudged says why an order or a random run could not be judged, so that no number of runs is enough.
 	Unjudged string `json:"unjudged,omitempty"`
-	// Passed is the number of passes in the account of the test that are no random runs.
+	// Passed is the number of passing runs in the test's account that are not random runs.
 	Passed int `json:"-"`
 	// RunsLeft is the number of random runs that follow a complete enumeration. They look for races that no order of
 	// statements shows.
@@ -55,7 +57,8 @@ func (o Orders) Suffice() bool { return o.All && !o.Suspected && o.Unjudged == "
 // neverSuffice reports whether no number of runs lets the test count as searched.
 func (o Orders) neverSuffice() bool { return o.NeverMet || o.Unjudged != "" }
 
-// enumerate runs the systematic search. It returns the tests that still get random runs, the incomplete ones first.
+// enumerate runs the systematic search. It returns the tests that still get random runs, beginning with those whose
+// enumeration is incomplete.
 func (s *scheduler) enumerate(tests []run.Test) []run.Test {
 	began := time.Now()
 	var mu sync.Mutex // guards the roster and the watch

@@ -24,10 +24,10 @@ type candidate struct {
 	part         bool          // the test is a subtest of a suite
 	suspected    bool          // the test has failed in the plain run
 	before       Progress      // the progress of earlier calls
-	tookBefore   time.Duration // the length of a run without delays in earlier calls
+	tookBefore   time.Duration // the length of a run without delays in earlier calls of the command
 	limit        time.Duration // the time limit of the latest run
 	maxLimit     time.Duration // the upper bound of limit; 0: only the time of the search bounds limit
-	began, ended time.Time     // of the latest baseline
+	began, ended time.Time     // when the latest baseline began and ended
 }
 
 // slow reports whether the test has not ended within its limit. It is false once the limit cannot be doubled within
@@ -38,7 +38,7 @@ func (c *candidate) slow() bool {
 
 func (c *candidate) waits() bool { return c.baseline == nil || c.slow() }
 
-// The limits of a run of the baseline.
+// These constants set the time limit of a run of the baseline.
 const (
 	minFirstLimit = time.Second
 	minQuickLimit = 250 * time.Millisecond // replaces minFirstLimit among many quick tests
@@ -100,7 +100,7 @@ func (p *pace) minLimit(path string) time.Duration {
 }
 
 // A batch is a period in which tests get their baselines. It ends when its length has passed and it has examined
-// minBatch tests, or else when half of the search's remaining time is used.
+// minBatch tests, or at the latest when half of the search's remaining time is used.
 type batch struct {
 	share  time.Duration // the time for each test
 	grace  time.Duration // A run may take this long although less time is left.
@@ -112,7 +112,8 @@ const (
 	minBatch   = 32
 )
 
-// examineBatch gives some of the tests their first limit, and returns the tests whose baselines have ended within it.
+// examineBatch makes the baselines of some of the tests, with their first time limit. It returns the tests whose
+// baselines have ended within that limit.
 func (s *scheduler) examineBatch(tests []*candidate, b batch) []*candidate {
 	began := s.left()
 	var begun atomic.Int64
@@ -195,8 +196,8 @@ func shuffle(tests []*candidate, seed uint64) []int {
 	return order
 }
 
-// examineAlone examines the tests of a package that had a problem once more, without others beside them. If that helps,
-// the tests run one at a time from now on.
+// examineAlone examines again those tests of a package whose baselines had a problem, this time without other tests
+// running. If that helps, the package's tests run one at a time from now on.
 func (s *scheduler) examineAlone(p gotest.Package, tests []*candidate) {
 	all := tests
 	tests = slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return c.test.Package.Path != p.Path })
@@ -257,7 +258,7 @@ func (c *candidate) hasOverlapped(other *candidate) bool {
 	return other != c && !other.began.After(c.ended) && !c.began.After(other.ended)
 }
 
-// failsBeside reports whether a test fails while one of some others runs again and again.
+// failsBeside reports whether a test fails while the tests in others run beside it, in turn and again and again.
 func (e *env) failsBeside(c *candidate, others []*candidate) bool {
 	const maxRuns = 20
 	if len(others) == 0 {
@@ -297,7 +298,7 @@ func isUndisturbed(b run.Baseline) bool {
 	return b.Obstacle == run.NoObstacle && b.Found == nil && !mayBeDisturbed(b)
 }
 
-// describeRepeats says how many of the examined tests are deterministic, and why that is not known of the others.
+// describeRepeats says how many of the examined tests are deterministic, and why that is not known for the other tests.
 func describeRepeats(examined []*candidate) string {
 	var repeat, differ, skipped, failing, unable int
 	for _, c := range examined {

@@ -19,8 +19,8 @@ func (e *env) forFailure(t run.Test, cause *explore.Failure) run.Test {
 
 func isNote(f explain.Finding) bool { return f.Note != "" }
 
-// weigh turns the failure of a generated test into a note if the evidence for it is weak. Its few control runs are
-// made after an interrupt, too.
+// weigh turns the failure of a generated test into a note if the evidence for it is weak. It makes its few control runs
+// even after an interrupt.
 func (e *env) weigh(t run.Test, f *explain.Finding) {
 	if g := e.traits.Generator; g != nil && f.Accepted == "" {
 		f.Note = g.Doubt(context.WithoutCancel(e.ctx), t, *f)

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// doubting is a Generator whose control runs speak against each failure, if they can be made.
+// doubting is a Generator that doubts every failure, as long as its control runs can be made.
 type doubting struct{ Generator }
 
 func (doubting) Doubt(ctx context.Context, _ run.Test, _ explain.Finding) account.Reason {
@@ -21,7 +21,7 @@ func (doubting) Doubt(ctx context.Context, _ run.Test, _ explain.Finding) accoun
 	return "it also fails sequentially"
 }
 
-func TestAnInterruptMakesNoFindingOfANote(t *testing.T) {
+func TestAnInterruptDoesNotTurnANoteIntoAFinding(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	var f explain.Finding

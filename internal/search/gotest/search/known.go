@@ -33,7 +33,7 @@ type knownFailure struct {
 	unselected bool     // The search runs only some subtests of the test, so the file is not replayed.
 }
 
-// knownFailures has the failures whose replays fail, and the accepted failures whether or not they do.
+// knownFailures has the failures whose replays fail, and the accepted failures, whether or not their replays fail.
 type knownFailures []*knownFailure
 
 // covers reports whether the failure is known for a scenario, or for a member of its group.
@@ -123,7 +123,7 @@ func (k *knownFailure) count(test run.Test, found explore.Found, runs int) {
 		f.Also = append(f.Also, name)
 	}
 	switch {
-	case f.Accepted != "": // Every run that the file keeps from failing the search is counted.
+	case f.Accepted != "": // The report counts every run with an accepted failure.
 		f.Times += found.Times
 		if !slices.Contains(k.counted, test.Name) {
 			f.Runs, k.counted = f.Runs+runs, append(k.counted, test.Name)
@@ -138,7 +138,8 @@ func newKnown(p gotest.Package, scenario string, kept findings.Kept, accepted st
 	k := &knownFailure{
 		pkg: p, scenario: scenario, also: settings.Read(kept.File.Config).Also, stored: run.StoredIn(p, kept.File),
 	}
-	k.stored.Guessed = k.stored.Guessed && !hasNoSchedule(kept) // Such a file has no machine model.
+	// A file without a schedule only looks old to run.HasGuessedKey.
+	k.stored.Guessed = k.stored.Guessed && !hasNoSchedule(kept)
 	_, name, _ := TestOf(kept.File.Scenario)
 	k.finding = findingOf(run.Test{Package: p, Name: name}, k.stored.Failure, nil)
 	k.finding.File, k.finding.Accepted = kept.Path, accepted
@@ -166,7 +167,7 @@ func (p *replayer) recordRenaming(scenario string, now *explore.Failure, formerK
 	p.env.Recorder.Renamed(shards.Renaming{Scenario: path + "." + topOf(name), Key: now.Key, Former: formerKeys})
 }
 
-// noteLost notes and prints that a replay has passed, or has met another failure than the accepted one of its file.
+// noteLost notes and prints that a replay has passed, or has had a failure other than the accepted failure of its file.
 func (p *replayer) noteLost(k *knownFailure, r findings.Replayed) {
 	p.lost = append(p.lost, k)
 	other := r.Outcome.Failure

@@ -25,7 +25,8 @@ type Guidance struct {
 	CoverProfile string // If it is set, the coverage is written to this file.
 	// Features has the settings.BusyFeatures of the runs.
 	Features settings.Features
-	// Watch, if it is set, returns the lines of the first package that Engine.Reached reports on. It excludes Cover.
+	// Watch, if it is set, returns the lines of the first package that Engine.Reached reports on. It cannot be combined
+	// with Cover.
 	Watch func(gotest.Package) []probe.Line
 }
 
@@ -68,7 +69,8 @@ func (l *learning) useFolder(all []run.Test, counters *cover.Counters) error {
 	return nil
 }
 
-// report adds places, novelty and code coverage to the result, and prints them if they were asked for.
+// report adds to the result the places of holds, the novelty of runs and the code coverage, and prints them if they
+// were asked for.
 func (l *learning) report(result *Result, counters *cover.Counters) {
 	_, result.Places = l.knowledge.places()
 	l.env.printf("%s", describePlaces(result.Places))

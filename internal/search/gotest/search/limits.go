@@ -20,8 +20,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// timeoutGaps returns a gap if a run has passed after so much virtual time that go test would have ended it. Such a run
-// passes only if its test is inexact, or if its baseline takes as long.
+// timeoutGaps returns a gap (a "not checked" line) if a run has passed after so much virtual time that go test would
+// have ended it. Such a run passes only if its test is inexact, or if its baseline takes as long.
 func timeoutGaps(test run.Test, r run.Result) (a account.Account) {
 	if r.Failure == nil && verdict.OwnDuration(r.Result) > run.GoTestTimeout {
 		a.AddGap("whether "+test.Package.Path+"."+topOf(test.Name)+" times out",
@@ -70,7 +70,8 @@ func (r *roster) clockGaps() (a account.Account) {
 	return a
 }
 
-// hasCall reports whether the files of a folder that have a suffix call a function. It ignores what it cannot read.
+// hasCall reports whether a function is called in those files of a folder whose names end in suffix. It ignores files
+// that it cannot read.
 func hasCall(folder, suffix, function string) bool {
 	entries, _ := os.ReadDir(folder)
 	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {

@@ -78,7 +78,7 @@ func TestAFailingSubtestIsKeptIfItsNameRepeats(t *testing.T) {
 	}
 }
 
-func TestWhatAnyRunHasReachedIsNoGap(t *testing.T) {
+func TestCheckThatAnyRunReachedIsNotReportedAsUnchecked(t *testing.T) {
 	var r reach
 	for _, kind := range []records.Kind{records.Unreached, records.Reached, records.Unreached} {
 		r.add(records.Log{Entries: []records.Entry{

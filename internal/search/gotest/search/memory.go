@@ -38,8 +38,8 @@ type Remembered struct {
 // memoryFormat is the version of the file. A file of another version is ignored, so the search begins anew.
 const memoryFormat = 4
 
-// Recall reads what earlier calls have found out about the tests of the package, run with these flags. Nothing is known
-// if the package has changed since.
+// Recall reads what earlier calls of the command have found out about the tests of the package, run with these flags.
+// Nothing is known if the package has changed since.
 func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
 	key := choice.HashString(0, fmt.Sprintf("%q", append([]string{p.Path, p.Folder}, flags...)))
 	m := Memory{
@@ -66,7 +66,8 @@ func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
 }
 
 // Note stores the progress of a test. A test that has failed loses its progress, or else the next search could give it
-// too few runs to fail again. Nothing is kept of a cluster, whose programs may change while its test binary does not.
+// too few runs to fail again. Nothing is stored for a test with a cluster, whose programs may change while its test
+// binary does not.
 func (m Memory) Note(test string, e run.Baseline, total Progress, failed bool) {
 	if failed {
 		total = Progress{}

@@ -15,20 +15,20 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Under go test, the tests of a package share a process: a goroutine of one may still run during the next, and the
-// parallel ones run side by side. So the search ends with groups of tests that have passed alone. A group runs like one
-// test, under the name that gotest.GroupOf gives it.
+// Under go test, the tests of a package share a process: a goroutine of one test may still run during the next test,
+// and parallel tests run side by side. So the search ends with groups of tests that have passed alone. A group runs
+// like one test, under the name that gotest.GroupOf gives it.
 
 const (
-	maxNeighbors    = 8  // the members of a group
+	maxNeighbors    = 8  // the most members of a group
 	neighborShare   = 8  // Groups get one part in this many of the time of a search.
-	minNeighborRuns = 50 // A group gets these runs, or a quarter of the runs of a test.
+	minNeighborRuns = 50 // A group gets this many runs, or a quarter of the runs of a test.
 
 	minSlowMember = 100 * time.Millisecond // A test with shorter runs joins a group in any search.
-	narrowingTime = 10 * time.Second       // to shrink a failure before members are left out
+	narrowingTime = 10 * time.Second       // the time for shrinking a failure before members are left out
 )
 
-// neighborhood is what the search of groups has seen.
+// neighborhood has the results of the search of groups.
 type neighborhood struct {
 	reports []Report
 	account account.Account // the gaps, and the baselines that have not passed
@@ -63,7 +63,8 @@ func groupsOf(tests []member, seed uint64) (groups [][]string) {
 	return groups
 }
 
-// mayJoin reports whether a test can be a member of a group: it is an ordinary one, repeats exactly, and passes.
+// mayJoin reports whether a test can be a member of a group: it is an ordinary top-level test, repeats exactly, and
+// passes.
 func (s *scheduler) mayJoin(c *candidate) bool {
 	b, t := c.baseline, c.test
 	if !c.admitted || b.Obstacle != run.NoObstacle || b.Found != nil || len(s.known.of(t.ScenarioName())) > 0 {
@@ -73,7 +74,7 @@ func (s *scheduler) mayJoin(c *candidate) bool {
 		!b.OnlySkips && !strings.Contains(t.Name, "/") && gotest.Neighbors(t.Name) == nil
 }
 
-// groups returns the groups of those tests that have no failure in some reports, in a random order.
+// groups returns, in a random order, the groups of those tests for which reports has no failure.
 func (s *scheduler) groups(tests []*candidate, reports []Report) (all []*candidate) {
 	if !s.env.traits.HasGroups || s.env.Wanted != nil {
 		return nil
@@ -83,7 +84,8 @@ func (s *scheduler) groups(tests []*candidate, reports []Report) (all []*candida
 		owner := s.splitter.owner(r.Scenario)
 		failed[owner] = failed[owner] || len(r.Found) > 0 || r.Diverged != nil || r.Unjudged != nil
 	}
-	// A process has one home folder, and a test that reads the user's would fail in a private one.
+	// A process has only one home folder. A test that reads the user's home folder would fail in a private one, so
+	// tests with a private home folder form separate groups.
 	members, withOwnHome, byName := map[string][]member{}, map[string][]member{}, map[string]*candidate{}
 	for _, c := range tests {
 		if path, name := c.test.Package.Path, c.test.ScenarioName(); s.mayJoin(c) && !failed[name] {
@@ -138,7 +140,7 @@ func withoutSlow(tests, groups []*candidate, limit time.Duration) (quick []*cand
 
 const longerSearch = "use a longer --for"
 
-// searchNeighbors searches the groups of those tests that have no failure in some reports, for some time.
+// searchNeighbors searches, for the time limit, the groups of those tests for which reports has no failure.
 func (s *scheduler) searchNeighbors(tests []*candidate, reports []Report, limit time.Duration) (n neighborhood) {
 	if s.env.ctx.Err() != nil {
 		return n
@@ -185,7 +187,7 @@ func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needs
 	b, test := *c.baseline, c.baseline.Configure(c.test)
 	test.EndsAll = false // Each member has had its own search for leaks.
 	s.roster.tests[test.ScenarioName()] = test
-	if b.Obstacle == run.AlwaysFails { // A test may change a variable that a later one reads.
+	if b.Obstacle == run.AlwaysFails { // A test may change a variable that a later test reads.
 		b, _, _ = s.roster.tryPlainly(c.test, b, true)
 	}
 	n.account = n.account.Plus(b.Aside())
@@ -237,7 +239,7 @@ func (e *Engine) isReported(group run.Test, found explore.Found, runs int, repor
 	})
 }
 
-// hasMemberOf reports whether a group has a test, or the last member of another group.
+// hasMemberOf reports whether test is a member of group. If test is itself a group, its last member is looked for.
 func hasMemberOf(group, test run.Test) bool {
 	return group.Package.Path == test.Package.Path &&
 		slices.Contains(gotest.Neighbors(group.Name), topOf(lastMember(test.Name)))
@@ -268,7 +270,8 @@ func narrow(e *env, group run.Test, found explore.Found) (run.Test, explore.Foun
 	return group, found
 }
 
-// nameNeighbors gives the finding of a group to the member that has failed first in a log, or else to the last member.
+// nameNeighbors attributes the finding of a group to the member that has failed first in log, or else to the last
+// member.
 func nameNeighbors(f *explain.Finding, log records.Log) {
 	members := gotest.Neighbors(f.Test)
 	if members == nil {
@@ -282,7 +285,8 @@ func nameNeighbors(f *explain.Finding, log records.Log) {
 	f.Test, f.Neighbors = members[at], slices.Concat(members[:at], members[at+1:])
 }
 
-// asGroup replaces the members of the group that Engine.SearchAgain searches by that group.
+// asGroup returns the group that Engine.SearchAgain searches as a single test, in place of its members. Without such a
+// group, it returns members unchanged.
 func (e *env) asGroup(members []run.Test) []run.Test {
 	if e.group == "" {
 		return members

@@ -14,7 +14,7 @@ import (
 )
 
 func TestGroupsFollowTheOrderOfGoTest(t *testing.T) {
-	// A capital letter is a test with goroutines, and a digit is a parallel one.
+	// A capital letter is a test with goroutines, and a digit is a parallel test.
 	for tests, want := range map[string]string{
 		"A": "", "abC": "", "Ab": "Ab", "A1b": "Ab1", "Abcdefgh": "Abcdefgh", "AbcdefgHi": "AbcdefgH Hi",
 		"abcdefghIj": "hIj",
@@ -31,8 +31,8 @@ func TestGroupsFollowTheOrderOfGoTest(t *testing.T) {
 	}
 }
 
-func TestGroupsAroundATestHaveThoseThatMayStillRun(t *testing.T) {
-	// A capital letter is a test with goroutines, and a digit is a parallel one. The test follows the dash.
+func TestGroupsAroundATestHaveTheTestsThatMayStillRun(t *testing.T) {
+	// A capital letter is a test with goroutines, and a digit is a parallel test. The wanted test follows the dash.
 	for tests, want := range map[string]string{
 		"ab-cD": "", "A1b-cD": "Ac", "A1b-2C3": "AC132", "ABCDEFGHI-j": "CDEFGHIj ABj",
 	} {
@@ -64,7 +64,7 @@ func TestTheFailureOfAGroupBelongsToTheMemberThatFails(t *testing.T) {
 	}
 }
 
-func TestASlowTestDoesNotKeepItsNeighborsFromMeeting(t *testing.T) {
+func TestASlowTestDoesNotKeepItsNeighborsFromFormingAGroup(t *testing.T) {
 	test := func(name string, took time.Duration) *candidate {
 		return &candidate{test: run.Test{Name: name}, baseline: &run.Baseline{Took: took}}
 	}

@@ -8,8 +8,8 @@ import (
 
 // This file lets a search continue after Config.For, until each test has had its turn or Config.MaxFor has passed.
 
-// admitLate makes the baselines for which Config.For has had no time. Each run gets half of the time that is left, so
-// that a test which never ends leaves time for the others.
+// admitLate makes the baselines that did not fit into Config.For. Each run gets half of the time that is left, so that
+// a test which never ends leaves time for the other tests.
 func (s *scheduler) admitLate(tests []*candidate) {
 	late := only(tests, func(c *candidate) bool { return !c.admitted && c.waits() })
 	s.inOvertime(func() {
@@ -41,8 +41,8 @@ func (s *scheduler) inOvertime(work func()) {
 	s.overtime = min(used+time.Since(began), s.overtime)
 }
 
-// withoutTurn returns what to add to the account of a test whose baseline has not ended. That is no pass, unless the
-// user has chosen the time of the search.
+// withoutTurn returns what to add to the account of a test whose baseline has not ended. Such a test keeps the search
+// from passing, unless the user has chosen the time of the search.
 func (e *env) withoutTurn(c *candidate) account.Account {
 	if e.MaxFor == 0 || c.part || e.ctx.Err() != nil || c.baseline != nil && c.baseline.Aside().Doubts() != "" {
 		return account.Account{}

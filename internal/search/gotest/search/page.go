@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
-// writePage writes the HTML page of a new failure beside its file. The failure of a cluster has its diagram there.
+// writePage writes the HTML page of a new failure beside its file. For the failure of a cluster, the diagram serves as
+// the page.
 func (e *env) writePage(f *explain.Finding) {
 	if f.File == "" || f.Page != "" {
 		return

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 )
 
-// places returns the places for the next search, and how far the holds of this one have come.
+// places returns the places of holds that the next search starts from, and how many places the holds of this search
+// have covered.
 func (k *Knowledge) places() (all planner.Places, counts planner.PlaceCounts) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -23,7 +24,8 @@ func (k *Knowledge) places() (all planner.Places, counts planner.PlaceCounts) {
 	return all, counts
 }
 
-// keepPlaces reads the places of the folder's corpus, and has them saved there.
+// keepPlaces reads the places of holds from the corpus in the search's folder, and arranges that they are saved there
+// again.
 func (l *learning) keepPlaces() (err error) {
 	if l.knowledge.Held, err = planner.ReadPlaces(l.env.Folder); err != nil {
 		return err

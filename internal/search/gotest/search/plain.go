@@ -28,7 +28,7 @@ type PlainRuns struct {
 	Flaky    []Flake `json:"flaky,omitempty"`
 }
 
-// A Flake is a test that has failed in the plain run, and has passed when that was repeated.
+// A Flake is a test that has failed in the plain run, and has passed when that run was repeated.
 type Flake struct {
 	Package string `json:"package"`
 	Test    string `json:"test"`
@@ -47,7 +47,8 @@ func (p PlainRuns) describe() string {
 	return line + "\n"
 }
 
-// plainStep adds the plain run of each package to a search. It does nothing without Config.Plain.
+// plainStep adds the plain run of each package to a search: one run as under go test, without the simulation. It does
+// nothing without Config.Plain.
 type plainStep struct {
 	env      *env
 	build    *Build
@@ -90,7 +91,8 @@ func (s *plainStep) open() {
 	}
 }
 
-// partOf is shards.Share for work that no two shards need to do.
+// partOf returns the shard's part of all, like shards.Share. Unlike that function, it never gives an item to two
+// shards.
 func partOf[T any](shard shards.Shard, all []T) (own []T) {
 	indexes := make([]int, max(len(all), shard.Count()))
 	for i := range indexes {
@@ -104,11 +106,12 @@ func partOf[T any](shard shards.Shard, all []T) (own []T) {
 	return own
 }
 
-// plainPatience is how long the simulated runs wait for the end of the next plain run. They do not share the CPUs with
-// the plain runs of most modules, and do not wait for ten minutes if a test hangs.
+// plainPatience is how long the simulated runs wait for the next plain run to end. It is long enough that, in most
+// modules, they do not share the CPUs with plain runs, and short enough that they do not wait for ten minutes if a test
+// hangs.
 const plainPatience = 30 * time.Second
 
-// start builds the packages of this shard, starts their runs, and waits while these come to their ends.
+// start builds the packages of this shard, starts their runs, and waits as long as runs keep ending.
 func (s *plainStep) start() {
 	if s.runner == nil {
 		return
@@ -120,7 +123,7 @@ func (s *plainStep) start() {
 	runs := s.runner.Build(s.env.ctx, packages, func(n int, do func(int)) { inParallel(s.env.Parallel, n, do) })
 	stop()
 	s.runner.Start(s.env.ctx, runs)
-	if s.build.tree.InPlace { // A run in place would make all others wait.
+	if s.build.tree.InPlace { // A run in the user's own folders would block all other runs.
 		s.early = s.await(0)
 	} else {
 		s.early = s.await(plainPatience)
@@ -141,9 +144,9 @@ func (s *plainStep) close() {
 	}
 }
 
-// hasFailed reports whether a test has failed in an early plain run. If cause is not nil, it must be that failure, or a
-// crash: go test turns some failures into panics. The plain run shows only one failure of a test, so a subtest need
-// only have failed.
+// hasFailed reports whether a test has failed in an early plain run. If cause is not nil, the test must have had that
+// failure, or a crash, because go test turns some failures into panics. The plain run shows only one failure of a test,
+// so a subtest need only have failed.
 func (s *plainStep) hasFailed(test run.Test, cause *explore.Failure) bool {
 	name := gotest.NameOf(test.Name)
 	isOwn := func(f plainrun.Failure) bool {

@@ -18,13 +18,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// isSimulated reports whether a name of the plain run is a test that the simulation can run.
+// isSimulated reports whether a name in the results of the plain run (go test without the simulation) is a test that
+// the simulation can run.
 func isSimulated(test string) bool {
 	return strings.HasPrefix(test, "Test") && test != verdict.OutsideOfTests
 }
 
-// report adds the failures of a plain run to the findings, unless these have them. It reports whether the run has a
-// failure that no control run has excused.
+// report adds the failures of a plain run to the findings, unless the findings already have them. It reports whether
+// the run has a failure that no control run has explained away.
 func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
 	p := plain.Test.Package
 	files, excused := s.filesOf(p), 0
@@ -83,14 +84,16 @@ func (s *plainStep) judge(r *Result, plain *plainrun.Run, f plainrun.Failure) ac
 	return reason
 }
 
-// explainPlain reports whether one of the findings that count stands for a plain failure, and notes that there.
+// explainPlain reports whether one of the findings that count is the same failure as f. If so, it notes in that finding
+// that the plain run has had it, too.
 func explainPlain(all []explain.Finding, plain *plainrun.Run, f plainrun.Failure) bool {
 	p := plain.Test.Package
 	at := slices.IndexFunc(all, func(other explain.Finding) bool {
 		if other.Package != p.Path || !other.Counts() || other.Failure == nil {
 			return false
 		}
-		// Real time and real random numbers may change a message, and the program of ops.Check that fails first.
+		// Under real time and real random numbers, the message may differ, and another program of ops.Check may fail
+		// first.
 		isOwn := topOf(lastMember(other.Test)) == f.Test || slices.Contains(other.Also, f.Test)
 		isLike := other.Key == f.Key || len(other.Operations) > 0 && len(verdict.OperationsOf(f.Failure)) > 0
 		return isOwn && isLike || (isOwn || belongsToPackage(f)) && f.Is(p, other.Failure)
@@ -107,11 +110,11 @@ func belongsToPackage(f plainrun.Failure) bool {
 	return verdict.SymptomOf(f.Failure) == verdict.DataRace || f.IsCrash() && !verdict.InTestCode(f.Failure)
 }
 
-// plainFiles has the failure files of a package that stand for a plain failure without a replay: the accepted files,
-// and those without a schedule. The accepted files come first.
+// plainFiles has the failure files of a package that can match a plain failure without being replayed: the accepted
+// files, and those without a schedule. The accepted files come first.
 type plainFiles []*knownFailure
 
-// filesOf returns the files of all tests of a package, also if other shards search these tests.
+// filesOf returns the files of all tests of a package, even if other shards search these tests.
 func (s *plainStep) filesOf(p gotest.Package) (files plainFiles) {
 	for _, folder := range []string{p.FailureFolder(WorkingFolder()), s.env.Folder} {
 		if folder == "" {
@@ -119,7 +122,7 @@ func (s *plainStep) filesOf(p gotest.Package) (files plainFiles) {
 		}
 		kept, _ := findings.Read(folder) // replayKept reports the errors.
 		accepted, _ := gotest.ReadAccepted(folder)
-		if folder == s.env.Folder { // The merge applies the list of this folder.
+		if folder == s.env.Folder { // The merge of the shards applies this folder's accepted list.
 			accepted = nil
 		}
 		for _, k := range acceptedFirst(kept, accepted) {

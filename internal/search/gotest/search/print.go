@@ -67,7 +67,7 @@ func (e *Engine) promisingFlags() (flags []string) {
 		}
 		leaves = leaves || len(b.Left) > 0
 	}
-	for folder := range folders { // A run does not report its timers.
+	for folder := range folders { // Search the source, because a run does not report its timers.
 		timed = timed || slices.ContainsFunc(timerCalls, func(call string) bool { return hasCall(folder, ".go", call) })
 	}
 	if concurrent && !e.env.Race {

@@ -18,7 +18,8 @@ const (
 	enoughFailures = 8 // A more exact rate would hardly shorten `windtunnel verify`.
 )
 
-// addRates adds to the settings of a reduced failure how often further runs have it, within a time.
+// addRates measures, within limit, how often further runs have a reduced failure, and adds these rates to the failure's
+// settings.
 func (r *reducer) addRates(c *settings.Config, e explain.Explanation, limit time.Duration) {
 	if r.env.Wanted != nil && !e.Test.Programs { // The search has ended at its first failure.
 		more := r.measure(e, Campaign{Seeds: freshBatch, Busy: r.env.Busy, For: limit / 2})

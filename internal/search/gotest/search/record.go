@@ -49,7 +49,7 @@ func (r *recorder) record(f explain.Finding) {
 		return
 	}
 	cause := causeOf(f)
-	f = f.AsPosted() // The merge makes Markdown and JUnit of the record.
+	f = f.AsPosted() // The merge of the shards generates Markdown and JUnit from the record.
 	recorded := shards.Failure{
 		Cause: cause, Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
 		Message: f.Message, Accepted: f.Accepted, Rank: f.Rank,
@@ -144,7 +144,7 @@ func (r *recorder) write(path string, file explore.File) (string, error) {
 	return findings.WriteNew(path, file)
 }
 
-// recordAll records the findings of the search, in the place of the early ones.
+// recordAll records the findings of the search. They replace the findings of recordEarly.
 func (r *recorder) recordAll(result Result) {
 	final := map[string]bool{}
 	for _, f := range result.Findings {
@@ -175,7 +175,8 @@ func (r *recorder) recordSelected(selected []run.Test) {
 	r.env.Recorder.SetTests(names)
 }
 
-// recordRemoved records the tests with earlier findings that no longer exist. selected are the tests of all shards.
+// recordRemoved records the tests that had findings in earlier searches and that no longer exist. selected are the
+// tests of all shards.
 func (r *recorder) recordRemoved(selected []run.Test) {
 	for _, test := range r.env.Recorder.FindRemoved(func(scenario string) bool {
 		_, _, isSelected := testOfKept(selected, scenario)

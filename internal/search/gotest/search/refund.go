@@ -6,7 +6,8 @@ import (
 )
 
 // Under some schedules a quick test takes a minute, as in a livelock. Such a run is never stopped early, because it may
-// be a failure that does not come again. Instead the search is extended by the time that exceeds the run's slice.
+// be a failure that does not recur. Instead each run has a time slice, and the search is extended by the time by which
+// a run exceeds it.
 
 const (
 	slicesOfSearch = 20 // A slice is at least the time of the search divided by this.

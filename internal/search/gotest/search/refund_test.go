@@ -32,7 +32,7 @@ func (h timed) Start(ctx context.Context, _ run.Test, p overlay.Run, _ run.Optio
 	return r, nil
 }
 
-// searchBeside searches a quick test for a minute beside another one, whose baseline is even quicker. It returns their
+// searchBeside searches a quick test for a minute beside another test, whose baseline is even quicker. It returns their
 // reports.
 func searchBeside(t *testing.T, other run.Test, parallel int) (quick, slow Report) {
 	synctest.Test(t, func(t *testing.T) {

@@ -34,7 +34,8 @@ func (r *roster) noteSeen(test run.Test, b run.Baseline) {
 	}
 }
 
-// admitWithoutRuns lets a test count with what its baseline or its enumeration has shown.
+// admitWithoutRuns adds a test to the result without further runs, with only what its baseline or its enumeration has
+// shown.
 func (r *roster) admitWithoutRuns(test run.Test) {
 	r.reports = append(r.reports, Report{Report: explore.Report{Scenario: test.ScenarioName()}})
 }

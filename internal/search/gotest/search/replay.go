@@ -19,21 +19,21 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// replayer replays the failure files of earlier searches, and knows which failures these have.
+// replayer replays the failure files of earlier searches, and knows which failures these files have.
 type replayer struct {
 	env        *env
 	recorder   *recorder
 	detector   *detector
 	known      knownFailures
 	lost       knownFailures              // the files whose replays did not have their failures
-	unaccepted map[string][]explore.Found // by scenario, the other failures that accepted files have met
+	unaccepted map[string][]explore.Found // by scenario, the other failures that replays of accepted files have had
 	unwritten  []findings.Kept            // see Result.Unwritten
 	aside      account.Account            // the other runs that have failed during replays that have passed
 	omitted    account.Account            // a gap for each file that was not replayed
 }
 
-// replayFile runs the schedule of a failure, and then similar ones. A run without a result is an error, not a failure.
-// It also returns the test with the settings of the file.
+// replayFile runs the schedule of a failure, and then similar schedules. A run without a result is an error, not a
+// failure. It also returns the test with the settings of the file.
 func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (run.Test, findings.Replayed, error) {
 	stored := run.StoredIn(test.Package, kept.File)
 	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
@@ -187,7 +187,7 @@ func (p *replayer) addFailing(test run.Test, k *knownFailure, r findings.Replaye
 	p.recorder.record(k.finding)
 }
 
-// cannotReplay handles an error of replayFile. A file that needs Linux is no problem of a search on another system.
+// cannotReplay handles an error of replayFile. A file that needs Linux does not make a search on another system fail.
 func (p *replayer) cannotReplay(test run.Test, kept findings.Kept, isAccepted bool, err error) {
 	switch _, isRefused := errors.AsType[refusedReplayError](err); {
 	case test.NeedsLinux != nil:
@@ -251,7 +251,7 @@ func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Na
 	}
 	if a != nil {
 		describe(&f, *a, r.Choices)
-		if r.Verdict != explore.Identical { // The run differs, so it is no longer known which choices matter.
+		if r.Verdict != explore.Identical { // The run differs from the file, so it is not known which choices matter.
 			r.File.Choices, r.File.ShrunkFrom = r.Choices, 0
 		}
 		writeCluster(p.env, &f, r.Kept, *a)
@@ -261,8 +261,9 @@ func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Na
 	return f
 }
 
-// testOfKept returns the test to which a kept failure belongs, as it has to be run for it, and the scenario of the
-// search. A failure that was found in subtests, by -run TestX/sub, belongs to the whole test, too.
+// testOfKept returns the test to which a stored failure belongs, set up to replay that failure, and the scenario under
+// which the search knows the test. A failure that was found in subtests, by -run TestX/sub, belongs to the whole test,
+// too.
 func testOfKept(all []run.Test, kept string) (test run.Test, scenario string, ok bool) {
 	path, name, _ := TestOf(kept)
 	owner := topOf(lastMember(name))
@@ -277,7 +278,8 @@ func testOfKept(all []run.Test, kept string) (test run.Test, scenario string, ok
 	return run.Test{}, "", false
 }
 
-// replayFolder replays the files that some tests have in a folder. accepted has reasons by path.
+// replayFolder replays the failure files in a folder that belong to the tests in all. accepted has the reason for each
+// accepted file, by path.
 func (p *replayer) replayFolder(folder string, all []run.Test, accepted map[string]string) {
 	kept, unreadable := findings.Read(folder)
 	p.env.problem(unreadable...)

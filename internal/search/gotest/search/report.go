@@ -189,7 +189,7 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 // notShrunk begins the remark on a failure that is shown as it was found.
 const notShrunk = "not shrunk to the delays that matter: "
 
-// reuseGrace is how far the time for shrinking may be overdrawn while a failure still gets the cheap attempt of
+// reuseGrace is how far the time for shrinking may be exceeded while failures still get the cheap attempt of
 // explain.Explainer.Reuse.
 const reuseGrace = 15 * time.Second
 
@@ -301,7 +301,7 @@ func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation,
 	}
 }
 
-// identifying returns what each failure file needs to be replayed, and to be recognized after an edit.
+// identifying returns the settings that a failure file needs to be replayed, and to be recognized after an edit.
 func (e *env) identifying(test run.Test, cause *explore.Failure) settings.Config {
 	places := evidence.Places(test.Package.Module, verdict.IdentityOf(test.Package, cause).Positions())
 	args := e.With.PublicArgs(e.Args)
@@ -409,7 +409,7 @@ func describe(f *explain.Finding, a narrative.Narrative, choices explore.Choices
 	}
 }
 
-// linesOf returns the lines of a finding that a fix is judged by.
+// linesOf returns the source lines of a finding by which `windtunnel verify` judges a fix.
 func linesOf(e explain.Explanation, f explain.Finding) []settings.Line {
 	p := e.Test.Package
 	var lines []settings.Line

@@ -31,7 +31,7 @@ type Result struct {
 	Tests    []Searchable
 	Findings []explain.Finding
 	// Unwritten has a file for each failure that the report shows without one: a failure that another finding explains,
-	// or that the replay of another failure has met. Accepting the findings needs them.
+	// or that occurred in the replay of another failure. These files are needed to accept the findings.
 	Unwritten []findings.Kept
 	Problems  []error // Problems has errors that fail the search, such as a file that could not be replayed.
 	// Assertions has the assertions of the programs, and the checks of clusters.
@@ -47,7 +47,7 @@ type Result struct {
 	Plain   PlainRuns      // the zero value without plain runs
 	// NeighborRuns counts the runs of several tests in one process. Runs does not include them.
 	NeighborRuns int
-	// Other has the runs and the gaps that are in the account of no test.
+	// Other has the runs and the gaps (what was not checked) that belong to no single test.
 	Other account.Account
 	// Unsimulated has the gaps that plain go test would close. Search adds them to Other.
 	Unsimulated account.Account
@@ -61,7 +61,7 @@ type Reproduction struct {
 	Package string   `json:"package,omitempty"`
 	Test    string   `json:"test"`
 	Outcome Outcome  `json:"outcome"`
-	Key     string   `json:"key,omitempty"` // of the failure that was found
+	Key     string   `json:"key,omitempty"` // the key of the failure that was found
 	Tried   []string `json:"tried,omitempty"`
 	// Timeouts has the keys of failures that do not count, because they need longer delays than a busy machine has.
 	Timeouts []string `json:"timeouts,omitempty"`
@@ -72,7 +72,7 @@ type Reproduction struct {
 	Account account.Account `json:"account,omitzero"`
 }
 
-// Outcome says how what --flaky has found relates to the failure of a log.
+// Outcome says how the failure that --flaky has found relates to the failure in a CI log.
 type Outcome string
 
 // The outcomes.
@@ -103,22 +103,24 @@ type Searchable struct {
 	Test    string   `json:"test,omitempty"`
 	Status  Status   `json:"status"`
 	Runs    int      `json:"runs"`
-	Earlier int      `json:"earlier_runs,omitempty"` // Earlier calls have made these runs.
+	Earlier int      `json:"earlier_runs,omitempty"` // the runs that earlier calls of the command have made
 	Alone   bool     `json:"one_schedule,omitempty"` // no other goroutine runs beside the test
 	Seconds float64  `json:"seconds,omitempty"`      // A run without delays takes this long.
 	Notes   []string `json:"notes,omitempty"`        // what the test tried to reach outside
 	Reason  string   `json:"reason,omitempty"`       // why the test was not searched
-	// Account says how the runs of Runs have ended. It also has the failing runs that control runs have replaced.
+	// Account says how the runs counted in Runs have ended. It also has the failing runs that control runs have
+	// replaced.
 	Account account.Account `json:"account,omitzero"`
 	// Inexact reports that runs with the same choices may differ, and RealSockets that the kernel serves the test's
 	// sockets.
 	Inexact     bool `json:"inexact,omitempty"`
 	RealSockets bool `json:"real_sockets,omitempty"`
-	// Throttled counts the runs of Runs and Earlier in which a rate limiter has kept concurrent requests apart.
+	// Throttled counts the runs, among Runs and Earlier, in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled_runs,omitempty"`
 	// Orders is the systematic search of a group of windtunnel races. Runs does not include its runs.
 	Orders Orders `json:"orders,omitzero"`
-	// Left is where goroutines are that the test leaves behind in every run: "cache.(*Cache).clean at cache.go:12".
+	// Left has the places of the goroutines that the test leaves behind in every run: "cache.(*Cache).clean at
+	// cache.go:12".
 	Left []string `json:"left,omitempty"`
 	// Faults has the faults of a cluster, by kind.
 	Faults map[string]shards.Fault `json:"faults,omitempty"`
@@ -133,13 +135,14 @@ type Searchable struct {
 	InSuite bool `json:"in_suite,omitempty"`
 	// Unsent is the number of planned groups that the entry stands for, if windtunnel races has not sent them.
 	Unsent int `json:"unsent,omitempty"`
-	// Tests is the number of selected tests in the source of a package that has not listed them.
+	// Tests is set for a package whose binary could not list its tests. It is the number of selected tests in the
+	// package's source.
 	Tests int `json:"tests,omitempty"`
 	// NeedsLinux reports that the portable search cannot run the test.
 	NeedsLinux bool `json:"needs_linux,omitempty"`
 	Missing    bool `json:"-"` // the test has not started, or has no such subtest
 
-	skippedRuns    int  // how many of Runs and Earlier the test has skipped, or were not judged
+	skippedRuns    int  // how many runs, among Runs and Earlier, were skipped by the test or not judged
 	lacksAloneRuns bool // the test has one schedule, and the time has ended before enoughAloneRuns
 }
 
@@ -192,7 +195,7 @@ func (s Searchable) status(failed bool) Status {
 	return WasSearched
 }
 
-// nameSubtests gives the findings of a suite's subtests to the suite, which is the test that the result lists.
+// nameSubtests attributes the findings of a suite's subtests to the suite, which is the test that the result lists.
 func (r Result) nameSubtests() {
 	parts := map[string]*Searchable{}
 	for _, s := range r.Tests {
@@ -271,8 +274,8 @@ func (r Result) Skipped() (tests, subtests int) {
 	return tests, subtests
 }
 
-// JSON writes a line for each test, failure, assertion and problem, and a last one with totals. The field type
-// says which it is.
+// JSON writes a line for each test, failure, assertion and problem, and a last line with totals. The field "type" names
+// the kind of each line.
 func JSON(out io.Writer, r Result) (err error) {
 	encoder := json.NewEncoder(out)
 	encoder.SetEscapeHTML(false)
@@ -333,7 +336,8 @@ func JSON(out io.Writer, r Result) (err error) {
 	}))
 }
 
-// Report returns the search for CI systems: a case for each failure, for each test without one, and for each problem.
+// Report returns the result in the form for CI systems: a test case for each failure, for each test without a failure,
+// and for each problem.
 func (r Result) Report() findings.Report {
 	report := findings.Report{
 		Command: "windtunnel test", Took: r.Took, Account: r.Account(),

@@ -24,7 +24,7 @@ type roster struct {
 	env   *env
 	build *Build
 
-	selected     map[string][]string        // the whole tests of all shards, by package, in the order of the source
+	selected     map[string][]string        // the top-level tests of all shards, by package, in the order of the source
 	tests        map[string]run.Test        // the tests that can be searched, by scenario
 	examined     map[string]run.Baseline    // the baselines of these tests
 	orders       map[string]Orders          // how far the enumeration of each test has come
@@ -105,7 +105,8 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 	return r.env.asGroup(all), nil
 }
 
-// unlisted accounts for a package whose test binary does not list its tests. It counts with the tests of its source.
+// unlisted accounts for a package whose test binary does not list its tests. The package counts as the number of tests
+// in its source.
 func (r *roster) unlisted(p gotest.Package, err error) {
 	names := slices.DeleteFunc(gotest.Select(r.env.Pattern, p.DeclaredTests()), func(name string) bool {
 		return gotest.Skips(r.env.Without, topOf(name))
@@ -182,7 +183,7 @@ func likelyCause(test run.Test, b run.Baseline) string {
 	return ""
 }
 
-// obstructed accounts for a test that cannot be searched, with the cause and the remedy.
+// obstructed accounts for a test that cannot be searched, and reports the cause and the remedy.
 func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	excluded := searchableOf(test, b)
 	excluded.Reason, excluded.Missing = b.Problem, b.Obstacle == run.NoRun
@@ -207,7 +208,8 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	r.exclude(excluded)
 }
 
-// maxExcluded is how many tests that are not searched are printed, and how many that have no verdict.
+// maxExcluded is the most tests that are printed as not searched, and also the most that are printed as having no
+// verdict.
 const maxExcluded = 30
 
 // exclude notes why a test, or a whole package, is not searched, and prints it.
@@ -260,7 +262,8 @@ func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, run.
 // maxSkipped is how many skipped tests are printed without -v.
 const maxSkipped = 5
 
-// reportSkipped prints the tests and subtests that have skipped themselves: to go test, they look like successes.
+// reportSkipped prints the tests and subtests that have skipped themselves, because under go test they look like
+// successes.
 func (r *roster) reportSkipped() {
 	var lines []string
 	for _, one := range r.accounted {
@@ -397,7 +400,8 @@ func (r *roster) account(report *Report, known knownFailures) {
 	r.accounted = append(r.accounted, searched)
 }
 
-// addUnseeded adds failing runs that no seed has made. Each replaces the random runs that it explains.
+// addUnseeded adds the failing runs of a baseline or an enumeration, which have no seed. Each replaces the random runs
+// that it explains.
 func (r *Report) addUnseeded(test run.Test, unseeded []explore.Found) {
 	for _, found := range unseeded {
 		r.Runs++
@@ -411,8 +415,8 @@ func (r *Report) addUnseeded(test run.Test, unseeded []explore.Found) {
 	}
 }
 
-// checkedRuns returns the number of runs that count for the coverage. The runs of earlier calls count only beside a
-// run of this call.
+// checkedRuns returns the number of runs that count for the coverage. The runs of earlier calls of the command count
+// only if this call has also run the test.
 func (s Searchable) checkedRuns() int {
 	if s.Runs == 0 {
 		return 0
@@ -429,8 +433,8 @@ func (s Searchable) describeThrottled() string {
 // maxLeft is how many places are printed at which goroutines are left.
 const maxLeft = 10
 
-// leftBehind prints where goroutines are that tests leave behind in every run. Unless --leaks is given, nothing else
-// reports them.
+// leftBehind prints the places of the goroutines that tests leave behind in every run. Unless --leaks is given, nothing
+// else reports them.
 func (r *roster) leftBehind(examined []*candidate) {
 	if r.env.Leaks || !r.env.Verbose { // See promisingFlags.
 		return

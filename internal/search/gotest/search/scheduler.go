@@ -20,10 +20,10 @@ type scheduler struct {
 	knowledge *Knowledge
 
 	ownStarts int               // see Campaign
-	memory    map[string]Memory // what earlier calls know of each package
+	memory    map[string]Memory // what earlier calls of the command know about each package
 	round     Round             // the zero value, except in Engine.SearchAgain
 	began     time.Time         // when Config.For began
-	built     time.Duration     // the time that had been spent on building programs at began
+	built     time.Duration     // the time that had already been spent on building programs when Config.For began
 	took      time.Duration     // the time of the campaigns
 	lasted    time.Duration     // the time of searchTests, which includes the baselines
 	overtime  time.Duration     // see inOvertime
@@ -35,7 +35,7 @@ type scheduler struct {
 	neighbors neighborhood
 }
 
-// left returns how much of the time of the search is left. Building the program of a node is no part of it.
+// left returns how much of the time of the search is left. Building the program of a node does not count.
 func (s *scheduler) left() time.Duration {
 	left := s.env.For + s.overtime + s.build.Programs.Took() - s.built + s.shared.refunded - time.Since(s.began)
 	if !s.build.Began.IsZero() && s.watch.latest.Load() != nil {
@@ -111,7 +111,7 @@ func (s *scheduler) isUntried(c *candidate) bool { return c.baseline == nil && !
 
 // admitAll makes the baselines of tests in batches. Between two batches it searches the tests that have a baseline, so
 // that a failure is found early, and a search that is too short for all tests still completes some. Slow tests come
-// last. grace is how long a run may take in any case if no other test waits for that time.
+// last. grace is how long a run may take even if less time is left, provided that no other test needs that time.
 func (s *scheduler) admitAll(tests []*candidate, grace time.Duration) {
 	share := max(s.left()/2, grace) * time.Duration(s.shared.Parallel) / time.Duration(max(len(tests), 1))
 	share = max(share, s.env.traits.MinLimit)
@@ -137,14 +137,16 @@ func (s *scheduler) admitAll(tests []*candidate, grace time.Duration) {
 	s.admitSlow(tests, share, grace)
 }
 
-// admitSlow gives longer limits to the tests that have exceeded their first one, after the others have had their turn.
+// admitSlow gives longer limits to the tests that have exceeded their first limit, after the other tests have had their
+// turn.
 func (s *scheduler) admitSlow(tests []*candidate, share, grace time.Duration) {
 	slow := only(tests, func(c *candidate) bool { return c.slow() && !s.isSettledPart(c) })
 	if len(slow) == 0 {
 		return
 	}
 	if slices.ContainsFunc(slow, func(c *candidate) bool { return c.baseline.OwnCluster }) {
-		// Leave most of the time to the slow baselines: if a cluster's does not finish, the search ends with an error.
+		// Leave most of the time to the slow baselines: if the baseline of a cluster does not finish, the search ends
+		// with an error.
 		s.searchCheapest(s.left()/8, maxCheapNeed)
 	} else {
 		s.searchCheapest(s.left()*3/4, maxCheapNeed)
@@ -204,8 +206,9 @@ func (s *scheduler) searchEnough() {
 	s.search(s.left()-reserved, focus{enoughWithin: within})
 }
 
-// searchCheapest completes as many under-explored tests as it can within some time. It leaves out those that need
-// more than maxNeed. A need is an estimate, so each round plans only half of what is left.
+// searchCheapest gives under-explored tests enough runs to count as searched, for as many tests as fit into limit. It
+// leaves out the tests that need more time than maxNeed. The needed time is an estimate, so each round plans only half
+// of what is left.
 func (s *scheduler) searchCheapest(limit, maxNeed time.Duration) {
 	for until := time.Now().Add(limit); ; limit = time.Until(until) {
 		before := s.watch.runs

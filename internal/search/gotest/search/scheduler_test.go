@@ -63,7 +63,7 @@ func TestEveryTestHasAStatus(t *testing.T) {
 	require.Equal(t, Coverage{Hardly: 2, Not: 3, Skipped: 2}, result.Coverage())
 }
 
-func TestOneScheduleNeedsAFewRuns(t *testing.T) {
+func TestATestWithOneScheduleNeedsOnlyAFewRuns(t *testing.T) {
 	result, err := concluded(t, run.Baseline{Alone: true})
 	require.NoError(t, err)
 	require.Equal(t, Coverage{Hardly: 1}, result.Coverage())

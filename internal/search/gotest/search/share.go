@@ -9,13 +9,13 @@ import (
 // Progress says how much a test was searched.
 type Progress struct {
 	Runs int `json:"runs"`
-	// Once is the number of runs whose order of operations is equivalent to no other run's order.
+	// Once is the number of runs whose order of operations is unique: no other run has had an equivalent order.
 	Once  int           `json:"once"`
 	Spent time.Duration `json:"spent_ns"`
 	// Throttled is the number of runs in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled,omitempty"`
 	Unchecked int `json:"unchecked,omitempty"` // runs in which the test has skipped itself
-	// Interacts reports that a run was not run.Result.Alone, which may depend on its random numbers.
+	// Interacts reports that run.Result.Alone was false for some run. That may depend on the run's random numbers.
 	Interacts bool `json:"interacts,omitempty"`
 }
 
@@ -24,16 +24,16 @@ const (
 	// block goroutines, 65 were found within 10 runs.
 	enoughRuns = 20
 	// aloneRuns is the number of runs of a test that has one schedule. They vary its random numbers, the time of day,
-	// and the order of its maps: the two entries of a map change places in one run of eight.
+	// and the order of its maps: the two entries of a map swap places in only one run of eight.
 	aloneRuns = 30
 	// enoughAloneRuns replaces enoughRuns for a test that has one schedule.
 	enoughAloneRuns = 3
-	// minNewness leaves some time for tests whose schedules seem to be known.
+	// minNewness is the lower bound of newness. It leaves some time for tests whose schedules all seem to be known.
 	minNewness = 0.02
 )
 
-// newness estimates how likely the next run has an order that no earlier run has had. Good and Turing
-// estimate it by the part of the runs whose order occurred once.
+// newness estimates the probability that the next run has an order that no earlier run has had. It is the Good-Turing
+// estimate: the fraction of the runs whose order occurred only once.
 func (p *Progress) newness() float64 {
 	return max(float64(p.Once+1)/float64(p.Runs+1), minNewness)
 }
@@ -59,8 +59,8 @@ type contender struct {
 	yields    bool // see yieldToUntried
 }
 
-// yieldToUntried keeps the tests that have failed, or that have only one schedule, from further runs while another test
-// has had none. othersWait says that there are such tests outside of the campaign.
+// yieldToUntried withholds further runs from the tests that have failed, or that have only one schedule, while another
+// test has had no run. othersWait says that there are tests without a run outside of the campaign.
 func yieldToUntried(tests []contender, othersWait bool) {
 	for i := 0; i < len(tests) && !othersWait; i++ {
 		othersWait = tests[i].begun == 0 && !tests[i].finished()
@@ -79,8 +79,8 @@ func (c *contender) finished() bool {
 		c.sequential() && max(c.Runs, c.begun) >= aloneRuns && !c.onlyEarlier
 }
 
-// wait returns the priority of a test for the next run, where lower is sooner. It is the time that the test has had,
-// and more if few of its runs had a new order. A test with one schedule comes after equally quick tests have had
+// wait returns the priority of a test for the next run, where lower is sooner. It is the time that the test has used,
+// scaled up if few of its runs had a new order. A test with one schedule comes after equally quick tests have had
 // enoughRuns, and then counts as a test whose runs show nothing new.
 func (c *contender) wait() float64 {
 	spent := (c.Spent + time.Duration(c.active)*c.took) * time.Duration(1+c.rivals) / time.Duration(max(c.weight, 1))
@@ -123,7 +123,7 @@ func divide(tests []contender, total time.Duration) time.Duration {
 	return total / time.Duration(max(others+partShares+alone/alonePerShare, 1))
 }
 
-// need estimates the time after which an under-explored test counts as searched. It is 0 for other tests.
+// need estimates how much more time an under-explored test needs to count as searched. It is 0 for other tests.
 func (c *contender) need() time.Duration {
 	enough := enoughRuns
 	if c.sequential() {
@@ -136,8 +136,9 @@ func (c *contender) need() time.Duration {
 	return max((c.Spent+c.took)/time.Duration(c.Runs+1), 1) * time.Duration(runs)
 }
 
-// maxCheapNeed is the most time for which a test is preferred because it then counts as searched. Slower tests, such as
-// clusters, share their time equally: the first runs of a test find more failures than its twentieth.
+// maxCheapNeed is the largest need for which a test is preferred, so that it soon counts as searched. Slower tests,
+// such as clusters, share their time equally, because the first runs of a test find more failures than its twentieth
+// run.
 const maxCheapNeed = 2 * time.Second
 
 // cheapest selects the tests with the smallest need, as many as fit into the total time. The result is true at the
@@ -216,7 +217,7 @@ type turns struct {
 	packages  map[string][]int
 
 	current []int         // the tests whose turn it is
-	ends    time.Duration // when this much of the budget is left
+	ends    time.Duration // The turn ends when this much of the budget is left.
 }
 
 func (t *turns) add(test int, path string) {

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestRunsGoWhereRacesCanBe(t *testing.T) {
+func TestTestsThatCanRaceGetMoreRuns(t *testing.T) {
 	const ms = time.Millisecond
 	searched := func(runs, once int, spent time.Duration) Progress {
 		return Progress{Runs: runs, Once: once, Spent: spent}
@@ -62,7 +62,7 @@ func TestRunsGoWhereRacesCanBe(t *testing.T) {
 	require.Equal(t, 2, next([]int{2}, make([]contender, 3), budget{}), "the others have ended")
 }
 
-func TestASlowTestTakesNoTimeFromFastOnes(t *testing.T) {
+func TestASlowTestTakesNoTimeFromFastTests(t *testing.T) {
 	fast := contender{took: time.Millisecond, Progress: Progress{Runs: 900, Once: 900, Spent: time.Second}}
 	tests := []contender{fast, {took: 9 * time.Second}, fast, {took: 8 * time.Second}}
 	open := []int{0, 1, 2, 3}
@@ -130,7 +130,7 @@ func TestTimeFollowsTheWeights(t *testing.T) {
 	require.Equal(t, 4*tests[0].Spent, tests[1].Spent)
 }
 
-func TestFailedAndSequentialTestsYieldToUntriedOnes(t *testing.T) {
+func TestFailedAndSequentialTestsYieldToUntriedTests(t *testing.T) {
 	tests := []contender{{begun: 1, hasFailed: true}, {begun: 1, alone: true}, {took: time.Hour}}
 	choose := func(othersWait bool) int {
 		yieldToUntried(tests, othersWait)

@@ -16,8 +16,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// splitter adds the subtests of suites to the search as separate tests. A suite is also searched as a whole, to cover
-// races between subtests, and subtests that cannot run alone. A subtest's failures are kept under its suite.
+// splitter adds the subtests of suites (tests with many subtests) to the search as separate tests. A suite is also
+// searched as a whole, to cover races between subtests, and subtests that cannot run alone. A subtest's failures are
+// kept under its suite.
 type splitter struct {
 	env    *env
 	known  *knownFailures
@@ -34,7 +35,7 @@ type divided struct {
 	parts    []*part // empty if the test is no suite
 }
 
-// A part is a subtest that runs without the others.
+// A part is a subtest of a suite that runs without the suite's other subtests.
 type part struct {
 	*subtests.Subtest
 	suite       *divided
@@ -51,8 +52,9 @@ func (p *part) whyUnconfirmed(found explore.Found) account.Reason {
 }
 
 const (
-	minSubtests = 4               // A passing test with fewer subtests is searched only as a whole.
-	slowSuite   = 5 * time.Second // A slower suite checks a subtest's failure only among its neighbors.
+	minSubtests = 4 // A passing test with fewer subtests is searched only as a whole.
+	// In a slower suite, a subtest's failure is checked only together with the nearby subtests.
+	slowSuite = 5 * time.Second
 )
 
 // healthy reports whether the test as a whole can be searched, and passes without delays.
@@ -76,7 +78,8 @@ func (s *splitter) mayBeSuite(c *candidate) bool {
 	return !(&divided{candidate: c}).healthy() || b.Completed >= minSubtests && b.Concurrent
 }
 
-// split returns the subtests of those tests that have turned out to be suites. Listing them takes about limit at most.
+// split returns the subtests of those tests that have turned out to be suites. Listing them takes roughly limit at
+// most.
 func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit time.Duration) (parts []run.Test) {
 	var fresh []*divided
 	for _, c := range tests {
@@ -118,7 +121,8 @@ func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit tim
 
 func (s *splitter) isPart(test run.Test) bool { return s.parts[test.ScenarioName()] != nil }
 
-// maxLimit returns candidate.maxLimit. A part that takes much longer than its whole suite waits for another subtest.
+// maxLimit returns candidate.maxLimit. A part that takes much longer than its whole suite is presumably waiting for
+// another subtest.
 func (s *splitter) maxLimit(test run.Test) time.Duration {
 	if p := s.parts[test.ScenarioName()]; p != nil && p.suite.healthy() {
 		return max(minLastLimit, limitGrowth*p.suite.baseline.Took)
@@ -138,7 +142,8 @@ func (s *splitter) owner(scenario string) string {
 	return scenario
 }
 
-// needsSuite judges the baseline of a test, and reports whether it is a part that passes only with the others.
+// needsSuite judges the baseline of a test, and reports whether it is a part that passes only together with the other
+// subtests.
 func (s *splitter) needsSuite(c *candidate) bool {
 	b, p := c.baseline, s.parts[c.test.ScenarioName()]
 	unconfirmed := b.Found != nil && s.judge(b.Configure(c.test), *b.Found) == onlyAlone
@@ -247,7 +252,7 @@ func (s *splitter) nest(accounted []Searchable) (tests []Searchable) {
 	return tests
 }
 
-// account returns how much a part was searched, from the results of its suite and of its own runs.
+// account returns how much a part was searched, given the result of its suite and the result of its own runs.
 func (p *part) account(suite, own Searchable) Searchable {
 	switch {
 	case p.inSuite:

@@ -9,10 +9,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 )
 
-// runServerVariable gives each run a new process if it is "off". The runs stay the same.
+// runServerVariable is the environment variable that, if it is "off", gives each run a new process instead of a run
+// server. The runs stay the same.
 const runServerVariable = "WINDTUNNEL_RUN_SERVER"
 
-// Repeated starts are worth a note from this CPU time on.
+// From this CPU time on, a search mentions the cost of repeated starts. A start is package initialization and TestMain.
 const (
 	costlyStart  = 100 * time.Millisecond
 	costlyStarts = time.Second

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// needsOwnBuild reports whether a file contains a generated test that is none of the tests of this search.
+// needsOwnBuild reports whether a file contains a generated test that this search has not built.
 func (e *env) needsOwnBuild(all []run.Test, kept findings.Kept) bool {
 	source := settings.Read(kept.File.Config).TypeTest
 	test, _, ok := testOfKept(all, kept.File.Scenario)
@@ -42,7 +42,7 @@ func (p *replayer) replayStored(packages []gotest.Package, own, selected []run.T
 				gotest.Skips(p.env.Without, topOf(name))
 		})
 		for _, k := range acceptedFirst(all, accepted) {
-			// The shard that searches a test must know its failures. The other files are shared out.
+			// The shard that searches a test must know its failures. The other files are divided among the shards.
 			_, _, isOwn := testOfKept(own, k.File.Scenario)
 			_, _, isSelected := testOfKept(selected, k.File.Scenario)
 			isShared := slices.ContainsFunc(shards.Share(p.env.Shard, all),

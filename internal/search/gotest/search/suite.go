@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A Suite is a kind of tests: GoTests, or the groups of package races.
+// A Suite is a kind of test: GoTests, or the groups of package races.
 type Suite interface {
 	run.Harness
 	Traits() Traits
@@ -26,18 +26,18 @@ type Suite interface {
 	Build(ctx context.Context, b *Build) error
 	// Open compiles the test of a failure file as the only package of b, and prepares its servers.
 	Open(ctx context.Context, b *Build, file explore.File) error
-	// Arguments returns the arguments of the command that searches packages, with flags that each have a space in
-	// front.
+	// Arguments returns the arguments of the command that searches packages. Each flag in flags has a space before it.
 	Arguments(packages, flags string) string
 	// Enumerate runs the systematic search of those tests that have one, before they are examined.
 	Enumerate(ctx context.Context, tests []run.Test, e Enumeration)
-	// IsEnumerated reports whether such a search has made the choices of a run. They need no shrinking.
+	// IsEnumerated reports whether Enumerate has made the choices of a run. Such choices need no shrinking.
 	IsEnumerated(choices explore.Choices) bool
 	// Describe adds what only the suite knows to a finding.
 	Describe(f *explain.Finding) error
 	// Merge orders findings for the report, and separates those that another finding explains.
 	Merge(all []explain.Finding) (kept, merged []explain.Finding)
-	// Summarize says in lines what the runs have met, and returns the assertions that these lines do not cover.
+	// Summarize returns lines that describe what has happened in the runs, and the assertions that these lines do not
+	// cover.
 	Summarize(reports []explore.Report, counts []assertions.Count) (string, []assertions.Count)
 }
 
@@ -48,7 +48,7 @@ type Traits struct {
 	Name          func(Searchable) string          // the name of a test in messages
 	Skipped       func(tests, subtests int) string // the heading above the skipped tests
 	Unjudged      func(test string) string         // see Orders.Unjudged; may be nil
-	// Accounts returns for each test its gaps, and its runs that no Enumerated has reported. It may be nil.
+	// Accounts returns for each test what was not checked, and the runs that no Enumerated has reported. It may be nil.
 	Accounts func([]Searchable) []account.Account
 	// Unsent returns the selected tests that Build has planned, and that List does not return. It may be nil.
 	Unsent func() []Searchable
@@ -67,7 +67,7 @@ type Traits struct {
 	Generator Generator // nil unless the tests are generated
 }
 
-// A BodyError quotes the body of a response, which reports that are made to be posted leave out.
+// A BodyError is an error that quotes the body of an HTTP response. The reports that CI publishes leave that body out.
 type BodyError interface {
 	error
 	WithoutBodies() string
@@ -92,7 +92,7 @@ type Generator interface {
 // GroupPrefix begins the scenarios of package races, as in "races:journey.pay,pay". No import path has a colon.
 const GroupPrefix = "races:"
 
-// TestOf returns the package and the name of the test that a scenario is: "example.com/a.TestX/sub".
+// TestOf splits the name of a scenario, such as "example.com/a.TestX/sub", into the package and the name of its test.
 func TestOf(scenario string) (path, name string, ok bool) {
 	if path, name, ok = strings.Cut(scenario, "."); ok && strings.HasPrefix(path, GroupPrefix) {
 		return path, name, true

@@ -69,8 +69,8 @@ func (e *env) caveat() string {
 	return "; " + e.traits.Caveat()
 }
 
-// couldShowRace reports whether a group of windtunnel races has had a run that would have shown a race. A group that
-// was skipped or had no time has a Reason.
+// couldShowRace reports whether a group of windtunnel races has had a run that would have shown a race if there were
+// one. A group that was skipped or had no time has a Reason.
 func (s Searchable) couldShowRace() bool {
 	return s.Reason == "" && s.Account.Passed+s.Account.Failed > 0 && !s.Orders.neverSuffice()
 }

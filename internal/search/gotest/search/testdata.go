@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 )
 
-// Failure files are in testdata by default, and some tests take everything there for their inputs.
+// Failure files are in testdata by default. That can break tests that treat every file there as an input.
 
 const moveFailures = "move it to .failures of the package, and search with --failures .failures"
 
@@ -39,7 +39,8 @@ func (r *roster) checkTestdata(untouched []gotest.Package) {
 	}
 }
 
-// brokenReader returns a test of a package that lists testdata, has passed without delays, and no longer does.
+// brokenReader returns a test of a package that lists testdata, and that passed without delays before the failure files
+// were written but fails now.
 func (r *roster) brokenReader(p gotest.Package) (scenario string) {
 	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
 		test, b := r.tests[name], r.examined[name]

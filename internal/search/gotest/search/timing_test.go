@@ -38,7 +38,8 @@ func (s timedSuite) Start(_ context.Context, t run.Test, p overlay.Run, _ run.Op
 	return r, nil
 }
 
-// search schedules Test0, Test1 and so on, whose runs take some times, on one core. It returns the progress, too.
+// search searches Test0, Test1 and so on, on one core. took has the durations of each test's runs. It also returns the
+// progress output.
 func (s timedSuite) search(t *testing.T, limit time.Duration, took ...[]time.Duration) (e *Engine, progress string) {
 	p, printed := gotest.Package{Path: "example.com/a", Folder: t.TempDir()}, &strings.Builder{}
 	s.took = map[string]time.Duration{}
@@ -80,7 +81,7 @@ func TestSlowBaselinesWaitForTheRunsOfQuickTests(t *testing.T) {
 	require.Equal(t, 41, countWithRuns(e, 1), "a slow test still gets its turn")
 }
 
-func TestWithoutAChosenTimeEachTestGetsItsTurn(t *testing.T) {
+func TestEachTestGetsItsTurnIfTheUserSetsNoTimeLimit(t *testing.T) {
 	patient := timedSuite{maxFor: run.GoTestTimeout}
 	e, _ := patient.search(t, time.Minute, testsOf(100, 100*time.Millisecond), testsOf(1, 5*time.Second))
 	require.Equal(t, 101, countWithRuns(e, enoughRuns))
@@ -126,7 +127,7 @@ func TestNoPlainBuildTakesTheTimeOfTheSearch(t *testing.T) {
 
 func TestFailedAndSequentialTestsWaitUntilAllHaveHadARun(t *testing.T) {
 	for _, isSequential := range []bool{true, false} {
-		seeds, begunBefore := map[string][]uint64{}, 0 // of each test's baseline and runs
+		seeds, begunBefore := map[string][]uint64{}, 0 // the seeds of each test's baseline and runs
 		s := timedSuite{each: func(test run.Test, p overlay.Run, r *run.Result) {
 			if !slices.Contains(seeds[test.Name], p.DelaySeed) {
 				seeds[test.Name] = append(seeds[test.Name], p.DelaySeed)

@@ -16,7 +16,8 @@ func (f *foundFailure) isVariantOf(test run.Test, other *foundFailure) bool {
 		test.Same(f.Outcome.Failure, other.Outcome.Failure)
 }
 
-// swappedIn returns the data race of a package's Go tests that a failure repeats with swapped accesses, or nil.
+// swappedIn returns the data race in all that is the same as cause, but with its two accesses in the other order, or
+// nil. It applies only to the Go tests of one package.
 func (r *reducer) swappedIn(all []*foundFailure, scenario string, cause *explore.Failure) *foundFailure {
 	p := r.tests[scenario].Package
 	for _, f := range all {
@@ -37,9 +38,9 @@ func (f *foundFailure) addSwapped(test run.Test, found explore.Found, report exp
 	}
 }
 
-// reportVariants returns a finding for each variant of a failure that no shrunk program explains. first is the finding
-// of the failure itself. When no time is left for shrinking, the other variants only count as runs of first: a program
-// that is not shrunk does not show which operations matter.
+// reportVariants returns a finding for each variant of a failure (see isVariantOf) that no shrunk program explains.
+// first is the finding of the failure itself. When no time is left for shrinking, the other variants only count as runs
+// of first: a program that is not shrunk does not show which operations matter.
 func (r *reducer) reportVariants(
 	found *foundFailure, first *explain.Finding, left func() time.Duration,
 ) (others []explain.Finding) {

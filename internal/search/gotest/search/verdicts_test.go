@@ -29,11 +29,11 @@ import (
 type scripted struct {
 	singleTests
 	folder string
-	takes  time.Duration // an ordinary process
+	takes  time.Duration // how long an ordinary process takes
 	names  []string
 	broken []gotest.Package
 	mu     sync.Mutex          // guards ends
-	ends   map[string][]string // of each test's next processes; the last one repeats
+	ends   map[string][]string // for each test, how its next processes end; the last entry repeats
 }
 
 // scriptOf reads lines such as "TestA: pass*3 crash pass". A line for "TestA+TestB" describes that group.
@@ -171,8 +171,8 @@ func (advising) Advice(run.Test) string { return "edit it" }
 var verdictLine = regexp.MustCompile(
 	`(?m)^(set aside:|not checked:|--- |no failures|no verdict|cannot tell|nothing was).*\n`)
 
-// The scripts give the processes of each test in their order. The first two are its baseline, and the first run of its
-// search is made twice.
+// The scripts give the processes of each test in their order. A test's first two processes are its baseline, and the
+// first run of its search takes two processes.
 func TestVerdicts(t *testing.T) {
 	datadriven.RunTest(t, "testdata/verdicts.txt", func(t *testing.T, d *datadriven.TestData) string {
 		var out strings.Builder

@@ -4,7 +4,7 @@ package sourcetree
 
 import "io/fs"
 
-// Here, a copy has neither hard links nor extended attributes.
+// On these systems, a copy of the repository keeps neither hard links nor extended attributes.
 
 func inodeOf(fs.FileInfo) (_ inode, ok bool) { return inode{}, false }
 

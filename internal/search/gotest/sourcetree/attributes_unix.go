@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inodeOf identifies a file that has several names. It is not ok for other files.
+// inodeOf identifies a file that has several hard links. It is not ok for other files.
 func inodeOf(info fs.FileInfo) (_ inode, ok bool) {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || stat.Nlink < 2 {
@@ -35,7 +35,8 @@ func extendedNames(path string) []string {
 	return strings.FieldsFunc(string(list), func(r rune) bool { return r == 0 })
 }
 
-// readSized calls a function that returns the size of its result if it gets no buffer. It returns nil after an error.
+// readSized calls read twice, as getxattr needs: without a buffer to get the size, and then with a buffer of that size.
+// It returns nil after an error.
 func readSized(read func([]byte) (int, error)) []byte {
 	size, err := read(nil)
 	if err != nil || size == 0 {

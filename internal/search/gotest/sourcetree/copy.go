@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// maxNeighbors is the size of the largest folder above a repository whose entries a copy can reach by "../".
+// maxNeighbors is how many entries of each folder above the repository get a link, so that a test in the copy can reach
+// them by "../".
 const maxNeighbors = 10_000
 
 // A privateCopy is a copy of a repository, below folders with the names of the repository's ancestors. The other
@@ -19,8 +20,9 @@ const maxNeighbors = 10_000
 // Unless a comment says otherwise, a path refers to the user's tree, not to the copy.
 type privateCopy struct {
 	repository *repository
-	// folder stands for the root of the user's file system, and has no links. Its path is short, because tests create
-	// Unix sockets in their package. Every change goes through root, so no link of a test leads it to the user's files.
+	// folder stands for the root of the user's file system, and its path has no symbolic links. Its path is short,
+	// because tests create Unix sockets in their package. Every change goes through root, so that a link which a test
+	// has created cannot redirect a change to the user's files.
 	folder string
 	root   *os.Root
 
@@ -102,11 +104,11 @@ func (c *privateCopy) reset(ctx context.Context, record writes.Record) (discarde
 	return s.discarded, err
 }
 
-// remove does nothing for nil.
+// remove deletes the copy. It does nothing for nil.
 func (c *privateCopy) remove() {
 	if c != nil {
 		_ = c.root.Close()
-		_ = scratch.Remove(c.folder) // The command names what is left when it ends.
+		_ = scratch.Remove(c.folder) // The command reports leftover folders when it ends.
 	}
 }
 

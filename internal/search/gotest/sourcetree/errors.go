@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// InPlaceAdvice tells the user how to search a test that cannot run under the rule.
+// InPlaceAdvice tells the user how to search a test that cannot run without changing the user's files.
 const InPlaceAdvice = "pass --in-place in a checkout that you can throw away"
 
 // A Writer is the code whose write was refused. The zero value says that it is not known.
@@ -21,8 +21,8 @@ type RefusedError struct {
 	Writer
 	path   string // as the user knows it
 	child  string // see writes.Record
-	isOf   mode   // the private folder that stands for the path, if there is one
-	noCopy error  // why the run has not had that folder
+	isOf   mode   // the private folder that would replace the path, if there is one
+	noCopy error  // why the run did not get that private folder
 }
 
 func (e *RefusedError) Error() string {
@@ -49,7 +49,7 @@ func (e *RefusedError) Error() string {
 		where, advice = "by a path that leads out of its private copy", "use a path that is relative to the package"
 	case e.isOf == withHome:
 		where = "by a path that leads out of its private home folder"
-		if e.child == "" { // A child may have the path from anywhere, as go install has it from GOPATH.
+		if e.child == "" { // A child process may have the path from anywhere, as go install has it from GOPATH.
 			advice = "take the path from os.UserHomeDir()"
 		}
 	}
@@ -62,10 +62,11 @@ func Refused(err error) bool {
 	return ok
 }
 
-// ErrHalted is the error for each run after one that has written in place, and has not cleaned up.
+// ErrHalted is the error for every run that follows a run which has written to the user's own folders and has not
+// cleaned up.
 var ErrHalted = errors.New("no further run starts")
 
-// haltedBy returns an ErrHalted for a test. kept is its TMPDIR, or "" if that was empty.
+// haltedBy returns an ErrHalted for a test. kept is the test's TMPDIR, or "" if that folder was empty.
 func haltedBy(test, kept string) error {
 	if kept != "" {
 		kept = ", and what it has left in " + kept

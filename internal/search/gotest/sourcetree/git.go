@@ -12,7 +12,7 @@ import (
 // gitPointer begins the file .git of a linked worktree or a submodule.
 const gitPointer = "gitdir: "
 
-// readPointer returns the path that a file has after a prefix, without links, or "".
+// readPointer returns the path that follows prefix in a file, with symbolic links resolved, or "".
 func readPointer(file, prefix string) string {
 	const maxSize = 8 << 10
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > maxSize {

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
-// homeVariables has the variables that name a part of the home folder, each with that part in a private one.
+// homeVariables has the environment variables that name a folder within the home folder, each with that folder's path
+// within a private home folder.
 var homeVariables = [][2]string{
 	{"HOME", "."}, {"USERPROFILE", "."}, {"APPDATA", "AppData/Roaming"}, {"LOCALAPPDATA", "AppData/Local"},
 	{"XDG_CONFIG_HOME", ".config"}, {"XDG_DATA_HOME", ".local/share"}, {"XDG_STATE_HOME", ".local/state"},
@@ -34,11 +35,11 @@ func standardFolders() []string {
 	return folders
 }
 
-// homes lends private home folders, each to one run at a time. Such a folder is that of a new account, with the user's
-// settings of git. They are reused, because a run server keeps the path of its home folder.
+// homes lends private home folders, each to one run at a time. Each looks like the home folder of a new account, plus
+// the user's git settings. The folders are reused, because a run server keeps the path of its home folder.
 type homes struct {
 	user     string            // the user's home folder; empty without one
-	replaced []string          // the folders that a private home stands for, without links
+	replaced []string          // the folders that a private home replaces, with symbolic links resolved
 	goEnv    []string          // keeps the caches and the settings of the go command
 	files    map[string]string // the settings of git, by their names in a private home
 
@@ -74,14 +75,14 @@ func newHomes(goEnv []string) *homes {
 			continue
 		}
 		h.files[name] = string(text)
-		if strings.HasSuffix(name, "config") { // The files that it names stay where they are.
+		if strings.HasSuffix(name, "config") { // The files that a config file names stay where they are.
 			h.files[name] = strings.ReplaceAll(string(text), "~/", filepath.ToSlash(h.user)+"/")
 		}
 	}
 	return h
 }
 
-// standsFor reports whether a private home replaces a path, which has no links.
+// standsFor reports whether a private home replaces a path. The path must have no symbolic links.
 func (h *homes) standsFor(path string) bool { return isBelowAny(path, h.replaced) }
 
 // take returns a private home folder, without links. Return it by put.
@@ -120,7 +121,7 @@ func (h *homes) create(folder string) error {
 		err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600))
 		names = append(names, name, filepath.Dir(name))
 	}
-	created := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC) // Any other time could tell one run from another.
+	created := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC) // A fixed time keeps all runs alike.
 	for _, name := range append(names, ".") {
 		err = errors.Join(err, os.Chtimes(filepath.Join(folder, name), created, created))
 	}
@@ -130,7 +131,8 @@ func (h *homes) create(folder string) error {
 	return nil
 }
 
-// put gives a folder its first content again, if a run may have changed it. If that fails, no later run gets it.
+// put returns a home folder for reuse, and resets it to its initial content if a run may have changed it. If that
+// fails, no later run gets the folder.
 func (h *homes) put(folder string, isChanged bool) {
 	if isChanged && (scratch.Remove(folder) != nil || h.create(folder) != nil) {
 		return
@@ -155,7 +157,7 @@ func (h *homes) close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, folder := range h.idle {
-		_ = scratch.Remove(folder) // The command names what is left when it ends.
+		_ = scratch.Remove(folder) // The command reports leftover folders when it ends.
 	}
 	h.idle = nil
 }

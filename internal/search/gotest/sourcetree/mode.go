@@ -2,15 +2,15 @@ package sourcetree
 
 import "github.com/windtunnel/windtunnel/internal/process/writes"
 
-// A mode is the set of things that a process gets beyond the usual. With none, it runs in the user's repository, with
-// the user's home folder, and may change neither. The mode of a test only grows.
+// A mode is the set of special provisions that a process gets. With none, it runs in the user's repository, with the
+// user's home folder, and may change neither. The mode of a test only grows.
 type mode uint8
 
 const (
 	withCopy     mode = 1 << iota // a private copy of the repository
 	withHome                      // a private home folder
 	withRestarts                  // see writes.Monitor.RestartsCalls
-	inPlace                       // no limit on writes, and no other run beside it; the others then have no effect
+	inPlace                       // no limit on writes, and no other run beside it; the other flags then have no effect
 
 	private = withCopy | withHome
 )
@@ -35,11 +35,11 @@ type outcome struct {
 
 // A placement is the state of one run, which may take several processes.
 type placement struct {
-	test          mode // what is known of the test
+	test          mode // the mode that the test is known to need
 	process       mode // the mode of the next process; it differs from test for a control run
 	allowsInPlace bool // Tree.InPlace
-	// isMinimal says that this run has begun again without private folders, or has never had one that it did not ask
-	// for. That happens only once in a run, so that next cannot alternate between modes forever.
+	// isMinimal says that this run has been restarted without its unused private folders, or has never had an unused
+	// one. A run is restarted in this way only once, so that next cannot alternate between modes forever.
 	isMinimal bool
 }
 
@@ -58,7 +58,8 @@ func (p placement) next(o outcome) (_ placement, again bool) {
 	case o.HasFailed && o.WasInterrupted && !p.process.has(withRestarts):
 		p.process |= withRestarts
 	case o.FailsAgain && !p.isMinimal && o.changed != p.process&private:
-		// The run has failed without using one of its private folders, which its replay would lack. Confirm it so.
+		// The run has failed without using one of its private folders, which its replay would lack. Confirm the failure
+		// without that folder.
 		p.process &^= private
 	default:
 		return p, false

@@ -30,7 +30,7 @@ type Plain struct {
 	Process func(View) group.Test
 }
 
-// Output keeps what a process prints, or the end of it. A bytes.Buffer is one.
+// Output keeps what a process prints, or the end of it. *bytes.Buffer implements it.
 type Output interface {
 	io.Writer
 	Reset()
@@ -40,8 +40,8 @@ type Output interface {
 // lastWord matches the line that package testing prints when all tests have ended, and one of them has failed.
 var lastWord = regexp.MustCompile(`(?m)^FAIL\r?$`)
 
-// RunPlain is Run for a Plain. It returns the end and the output of the last process, with the user's paths. The error
-// is nil only if the test has passed.
+// RunPlain is like Run, for a Plain. It returns how the last process has ended, and its output with the user's paths.
+// The error is nil only if the test has passed.
 func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output string, err error) {
 	p.isUnguarded = !hasFirewall() && (!portable.On || p.LacksOverlay)
 	unjudged := t.Run(ctx, p.Request, func(ctx context.Context, v View) Ending {

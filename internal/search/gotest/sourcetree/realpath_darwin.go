@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// realPath returns the path of an existing file in the form in which the guard learns it: its folders are spelled as
-// they were created, although the file system ignores case.
+// realPath returns the path of an existing file in the form in which the overlay's guard against writes sees it: its
+// folders are spelled as they were created, although the file system ignores case.
 func realPath(path string) (string, error) {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil || !filepath.IsAbs(path) || path == "/" {

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// realPath returns the path of an existing file in the form in which the guard learns it: also without junctions and
-// substituted drives.
+// realPath returns the path of an existing file in the form in which the overlay's guard against writes sees it:
+// without symbolic links, junctions and substituted drives.
 func realPath(path string) (string, error) {
 	if !filepath.IsAbs(path) {
 		return filepath.EvalSymlinks(path)

@@ -24,8 +24,8 @@ type repository struct {
 	whole  []string // the folder of the repository, and git's folder if that lies elsewhere; without links
 	module string   // the folder of the module, as the go command names it
 	shared []string // see sharedFolders; without links
-	// name and root are the folder that is copied, as the user names it and without links. That is the module alone if
-	// the repository is too large. They do not change once there is a copy.
+	// name is the folder that is copied, as the user names it, and root is the same folder with symbolic links
+	// resolved. The folder is only the module if the repository is too large. They do not change once there is a copy.
 	name, root string
 	tops       []string // the folders that are copied: whole, or only the module
 
@@ -63,7 +63,8 @@ func newRepository(module string, isCached bool, shared []string) *repository {
 	return r
 }
 
-// omits reports whether copies lack a path of the repository: a cache, or the content of TMPDIR, which has the copies.
+// omits reports whether a path of the repository is left out of copies. That is so for a cache, and for the content of
+// TMPDIR, which contains the copies.
 func (r *repository) omits(path string) bool {
 	folder := filepath.Dir(path)
 	if path == r.root || !slices.Contains(r.shared, folder) {

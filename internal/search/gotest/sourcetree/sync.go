@@ -20,7 +20,7 @@ const maxRecopied = 1 << 20
 // copied has the attributes of a file or folder and of its copy, from the moment at which it was copied.
 type copied struct{ original, own fs.FileInfo }
 
-// An inode identifies a file with several names.
+// An inode identifies a file with several hard links.
 type inode struct{ device, number uint64 }
 
 // A syncer makes a copy equal to its repository.
@@ -31,7 +31,7 @@ type syncer struct {
 	routes  map[string][]string // for each folder, the entries that lead to these paths
 
 	discarded string           // the first file that differed from what was copied
-	names     map[inode]string // for each file with several names, one whose copy is up to date
+	names     map[inode]string // for each file with several hard links, one name whose copy is up to date
 }
 
 // run compares all paths, or only the changed ones.
@@ -74,7 +74,8 @@ func (s *syncer) sync(path string, all bool) error {
 	return s.create(path, original)
 }
 
-// sharesItsCopy reports whether a name of a file has the same copy as the names that came before it.
+// sharesItsCopy reports whether the copy of path is a hard link to the same file as the copies of the file's earlier
+// names.
 func (s *syncer) sharesItsCopy(path string, original, own fs.FileInfo) bool {
 	first := s.firstName(path, original)
 	return first == path || os.SameFile(own, s.files[first].own)
@@ -198,7 +199,7 @@ func (s *syncer) setAttributes(path string, original fs.FileInfo) error {
 		s.root.Chmod(nameOf(path), original.Mode().Perm()))
 }
 
-// unlessChanged drops an error about a file that the user has changed since it had some attributes.
+// unlessChanged returns err, unless the user has changed the file since it had the attributes before.
 func unlessChanged(err error, path string, before fs.FileInfo) error {
 	if errors.Is(err, fs.ErrNotExist) || !isSame(lstat(path), before) {
 		return nil

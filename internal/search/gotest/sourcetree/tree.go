@@ -19,7 +19,7 @@ import (
 // it after use.
 type Tree struct {
 	InPlace bool        // Tests that write may change the user's files.
-	Warn    func(error) // called once if the rule cannot be enforced; may be nil
+	Warn    func(error) // called once if the limits on writes cannot be enforced; may be nil
 
 	running sync.RWMutex // A run in place holds it for writing, and all others for reading.
 	warning sync.Once
@@ -39,7 +39,7 @@ type suite struct {
 	repository *repository
 	homes      *homes
 	folder     string     // of the package, without links
-	zones      shm.Zones  // the closed and the shared folders
+	zones      shm.Zones  // the folders that runs may not change, and those that all runs share
 	serial     sync.Mutex // held by each run once the suite is serialized
 
 	// Tree.mu guards the fields below.
@@ -51,12 +51,13 @@ type suite struct {
 type Request struct {
 	Package gotest.Package
 	Test    string // may name subtests; empty for a run that selects no single test
-	// Once allows only one process, as for a debugger. It runs where the earlier runs of the test have.
+	// Once allows only one process, as for a debugger. The process gets the same kinds of folders as the earlier runs
+	// of the test.
 	Once bool
 	// Overlaps lets the run ignore Serialize, because the caller finds out by itself whether runs disturb each other.
 	Overlaps bool
 
-	isUnguarded bool // nothing can enforce the rule for the process
+	isUnguarded bool // nothing can enforce the limits on writes for the process
 }
 
 func (r Request) top() string {
@@ -67,7 +68,7 @@ func (r Request) top() string {
 // Run makes one run of a test by calling process. It calls process again if the run must be repeated elsewhere, such as
 // in a copy of the repository. Only the last call's result counts. A nil Tree makes one call, with no limit on writes.
 //
-// With a *RefusedError, the last process has had a refusal. Any other error means that there was no run.
+// With a *RefusedError, the last process has had a refused write. Any other error means that there was no run.
 func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context, View) Ending) error {
 	if t == nil || r.Package.Folder == "" {
 		process(ctx, View{})
@@ -84,7 +85,7 @@ func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context,
 		if err != nil && (state.isMinimal || ctx.Err() != nil) {
 			refusal.noCopy = err
 			return cmp.Or[error](ctx.Err(), refusal)
-		} else if err != nil { // This run may write nothing, and then needs no private folder.
+		} else if err != nil { // The run may write nothing, in which case it needs no private folder.
 			state.process &^= private
 			continue
 		}
@@ -104,7 +105,7 @@ func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context,
 	return nil
 }
 
-// runIn makes one process.
+// runIn runs one process in a given mode.
 func (t *Tree) runIn(
 	ctx context.Context, s *suite, r Request, m mode, v View, process func(context.Context, View) Ending,
 ) (o outcome, _ error) {
@@ -133,12 +134,12 @@ func (t *Tree) runIn(
 	return o, nil
 }
 
-// runInPlace makes a process that may change any file. It is not ended with ctx.
+// runInPlace runs a process that may change any file. The process is not killed when ctx ends.
 func (t *Tree) runInPlace(ctx context.Context, r Request, v View, process func(context.Context, View) Ending) error {
 	if !t.InPlace && t.Warn != nil {
 		t.warning.Do(func() { t.Warn(errUnenforced) })
 	}
-	// The test may move a file of the user into its TMPDIR for a while, so that must outlast a crash.
+	// The test may move a file of the user into its TMPDIR for a while, so that folder must be kept after a crash.
 	v.Writes, v.Temporary = nil, group.KeptName()
 	if err := os.Mkdir(v.Temporary, 0o700); err != nil {
 		return err
@@ -261,10 +262,10 @@ func (t *Tree) isSerialized(s *suite) bool {
 	return s.isSerialized
 }
 
-// Refresh shows later runs of a package what has changed in the user's repository.
+// Refresh makes later runs of a package see the changes in the user's repository.
 func (t *Tree) Refresh(p gotest.Package) { t.open(p).repository.version.Add(1) }
 
-// Close removes the private folders that no run uses. A later run makes a new one.
+// Close removes the private folders that no run uses. A later run makes new folders.
 func (t *Tree) Close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

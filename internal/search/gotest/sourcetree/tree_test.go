@@ -52,7 +52,7 @@ func (f fixture) run(test string, process func(View) Ending) error {
 	})
 }
 
-// writing makes a run of a test that writes the file a of its package, and then calls run.
+// writing makes a run of a test that writes the file "a" in its package, and then calls run.
 func (f fixture) writing(run func(View) Ending) error {
 	return f.run("TestA", func(v View) Ending {
 		if v.Folder == "" && !v.IsInPlace() {
@@ -78,7 +78,7 @@ func state(t require.TestingT, folder string) map[string]string {
 		require.NoError(t, err)
 		info, err := os.Stat(path)
 		require.NoError(t, err)
-		text, _ := os.ReadFile(path) // A folder has none.
+		text, _ := os.ReadFile(path) // A folder has no text.
 		files[path[len(folder):]] = lstat(path).Mode().String() + info.ModTime().String() + string(text)
 		return nil
 	}))
@@ -234,7 +234,7 @@ func TestARunInPlaceIsAloneAndIsNotCutShort(t *testing.T) {
 	require.Empty(t, entriesOf(os.TempDir()))
 }
 
-func TestNoRunFollowsOneInPlaceThatHasNotCleanedUp(t *testing.T) {
+func TestNoRunStartsAfterAnInPlaceRunSkipsItsCleanup(t *testing.T) {
 	f, aside := newFixture(t), ""
 	f.InPlace = true
 	require.NoError(t, f.writing(func(v View) Ending {
@@ -249,7 +249,7 @@ func TestNoRunFollowsOneInPlaceThatHasNotCleanedUp(t *testing.T) {
 	require.FileExists(t, aside)
 }
 
-func TestWhatTheGuardCannotSeeRunsInPlaceWithOneWarning(t *testing.T) {
+func TestUnguardedProcessRunsInPlaceWithOneWarning(t *testing.T) {
 	f, warnings := newFixture(t), 0
 	f.Warn = func(error) { warnings++ }
 	for range 2 {
@@ -277,7 +277,7 @@ func TestARefusalNamesItsLineAndGivesAdviceThatIsPossibleThere(t *testing.T) {
 	}
 }
 
-func TestEachRunThatWritesToTheHomeFolderBeginsWithTheSamePrivateOne(t *testing.T) {
+func TestPrivateHomeFolderIsResetForEachRun(t *testing.T) {
 	f := newFixture(t)
 	t.Setenv("HOME", f.home)
 	t.Setenv("XDG_CONFIG_HOME", "")
@@ -309,7 +309,7 @@ func TestEachRunThatWritesToTheHomeFolderBeginsWithTheSamePrivateOne(t *testing.
 	require.Equal(t, before, state(t, f.home))
 }
 
-func TestAPrivateHomeAlsoStandsForThatOfTheAccount(t *testing.T) {
+func TestAPrivateHomeAlsoReplacesTheAccountsHomeFolder(t *testing.T) {
 	need.Unix(t)
 	account, err := user.Current()
 	if err != nil || !filepath.IsAbs(account.HomeDir) || account.HomeDir == "/" {

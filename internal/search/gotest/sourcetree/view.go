@@ -28,8 +28,8 @@ func (v View) IsInPlace() bool { return v.Temporary != "" }
 // IsPrivate reports whether the process has a private copy or a private home folder.
 func (v View) IsPrivate() bool { return v.copy != nil || v.home != "" }
 
-// Limit returns the time limit for a process that would otherwise have the limit usual. One that writes in place gets
-// at least the time that go test allows.
+// Limit returns the time limit for a process that would otherwise have the limit usual. A process that writes to the
+// user's own folders gets at least the time that go test allows.
 func (v View) Limit(usual time.Duration) time.Duration {
 	const goTestTimeout = 10 * time.Minute
 	if v.IsInPlace() {
@@ -44,9 +44,9 @@ const copyMark = "[private copy]"
 // sourcePosition matches the rest of a path to a source file, in a position or in JSON.
 var sourcePosition = regexp.MustCompile(`^[^\n:]*\.go[:"]`)
 
-// UserPaths returns a text of the process with the user's paths in place of the private ones. If the text also has
-// a path of the repository itself, other than a position in its source, the paths of the copy begin with copyMark.
-// Otherwise a message that compares two such paths would show equal ones.
+// UserPaths returns a text of the process with the user's paths in place of the paths of its private folders. If the
+// text also has a path of the repository itself, other than a position in its source, the paths of the copy begin with
+// copyMark. Otherwise a message that compares two such paths would show two equal paths.
 func (v View) UserPaths(text string) string {
 	if v.home != "" {
 		text = strings.ReplaceAll(text, v.home, v.userHome)

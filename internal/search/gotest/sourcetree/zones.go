@@ -15,14 +15,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 )
 
-// hasFirewall reports whether the kernel enforces the zones. Otherwise the guard in the overlay does.
+// hasFirewall reports whether the kernel enforces the zones, which say in which folders a run may write. Otherwise the
+// guard in the overlay enforces them.
 func hasFirewall() bool { return !portable.On && firewall.Check() == nil }
 
 // usualTemporary has the folders that programs use whatever TMPDIR is.
 var usualTemporary = []string{"/tmp", "/var/tmp"}
 
-// goEnvironment returns the variables that say where the go command has its caches and its settings. Without the go
-// command, no test needs them.
+// goEnvironment returns the variables that say where the go command has its caches and its settings. It returns nothing
+// if the go command is missing, because no test needs them then.
 func goEnvironment() (env []string, buildCache string) {
 	names := []string{"GOCACHE", "GOMODCACHE", "GOPATH", "GOENV"}
 	text, _ := gotool.Run(context.Background(), ".", append([]string{"env"}, names...)...)
@@ -52,7 +53,7 @@ func sharedFolders(p gotest.Package, buildCache string) []string {
 	return slices.DeleteFunc(folders, func(folder string) bool { return folder == "" || folder == "off" })
 }
 
-// closedFolders returns the folders that stay closed even if they lie below a shared one.
+// closedFolders returns the folders that no run may change, even if they lie below a shared folder.
 func closedFolders(p gotest.Package, module string) []string {
 	folders := []string{module, "/proc/sys"}
 	if home, err := os.UserHomeDir(); err == nil && !slices.Contains(usualTemporary, filepath.Clean(home)) {
@@ -68,9 +69,9 @@ func closedFolders(p gotest.Package, module string) []string {
 	return folders
 }
 
-// repositoriesOf returns the folders under version control that contain a folder, the innermost first, and then those
-// of Go workspaces. It looks no further than a temporary folder. A home folder is no repository, because that would be
-// copied.
+// repositoriesOf returns the folders under version control that contain a folder, the innermost first, and then the
+// folders of the Go workspaces that contain it. It looks no further than a temporary folder. A home folder never counts
+// as a repository, because all of it would be copied.
 func repositoriesOf(folder string) []string {
 	home, _ := os.UserHomeDir() // empty without a home folder
 	var repositories, workspaces []string
@@ -92,7 +93,7 @@ func repositoriesOf(folder string) []string {
 	return append(repositories, workspaces...)
 }
 
-// zonesOf returns the entries for some folders, by their names and with their links resolved.
+// zonesOf returns two entries for each folder: one by its given name, and one with its symbolic links resolved.
 func zonesOf(zone shm.Zone, folders []string) (zones shm.Zones) {
 	var all []string
 	for _, folder := range folders {

@@ -7,8 +7,8 @@ import (
 )
 
 // The numbers of a subtest's goroutines depend on how many subtests ran before it, and the numbers of their points on
-// what those earlier subtests have initialized. An anchor describes a delay without either: by the ancestors of its
-// goroutine, and by the site at which it takes place.
+// what those earlier subtests have initialized. An anchor describes a delay without these numbers: by the ancestors of
+// its goroutine, and by the call site at which it takes place.
 type anchor struct {
 	like   *goroutine
 	site   uint64 // the site of the goroutine's latest step up to the delay; 0 if there is no such step
@@ -40,7 +40,7 @@ type step struct {
 // branchDepth is the depth of a subtest's goroutine.
 const branchDepth = 2
 
-// A tree has the goroutines of a run, each after the one that has started it.
+// A tree has the goroutines of a run, each after its parent.
 type tree []*goroutine
 
 func treeOf(visits []shm.Visit) (t tree) {
@@ -111,7 +111,8 @@ func (g *goroutine) anchor(d overlay.Delay) anchor {
 	return a
 }
 
-// point returns the point of a goroutine that an anchor describes. It is not ok if the goroutine has not come there.
+// point returns the point of a goroutine that an anchor describes. It is not ok if the goroutine has not reached that
+// point.
 func (g *goroutine) point(a anchor) (_ uint32, ok bool) {
 	for _, s := range g.steps {
 		if s.site == a.site {
@@ -139,9 +140,10 @@ func (t tree) resolve(anchors []anchor, attempt int) (delays []overlay.Delay) {
 	return delays
 }
 
-// mostSimilar returns the goroutines that correspond to like, which is from another run: they have its path or, with
-// byOrder, its order, and their branches share the most sites with its branch. Code that runs only once in a process
-// may change either the order of siblings or their origins, so attempts alternate byOrder.
+// mostSimilar returns the goroutines that correspond to like, a goroutine of another run. They have the same path as
+// like or, with byOrder, the same order, and their branches share the most sites with the branch of like. Code that
+// runs only once in a process may change either the order of siblings or their origins, so the attempts alternate
+// between both values of byOrder.
 func (t tree) mostSimilar(like *goroutine, byOrder bool) (best []*goroutine) {
 	highest := 0
 	for _, g := range t {

@@ -27,8 +27,9 @@ const (
 	firstNeighbors, previousNeighbors, lastNeighbors = 4, 8, 2
 )
 
-// Companions returns the selections of a suite in which the failure of a subtest is checked, the best first: all
-// subtests that are not broken, unless the suite is slow, and then its neighbors among them.
+// Companions returns the selections of a suite's subtests in which the failure of one subtest is checked, the best
+// first. The first selection has all subtests that are not broken; it is left out if the suite is slow. The next has
+// only the subtest's neighbors that are not broken.
 func (l List) Companions(suite run.Test, name string, slow bool) (selections []run.Test) {
 	usable := slices.DeleteFunc(slices.Clone(l.Subtests), func(s Subtest) bool { return s.Broken && s.Name != name })
 	switch {
@@ -93,12 +94,12 @@ type failure struct {
 	runs       int             // the number of runs for searchIn; more if the failure was hard to find
 }
 
-// repeatIn finds out whether a test has the failure. That is Unclear if the test is too long to trace.
+// repeatIn finds out whether a test has the failure. The outcome is account.Unclear if the test is too long to trace.
 func (f failure) repeatIn(ctx context.Context, t run.Test) account.Outcome {
 	seed := choice.Choice{Kind: choice.Seed, Stream: choice.NewStream(choice.Seed, "program")}.Key()
 	for attempt, used := 0, time.Duration(0); attempt < maxAttempts && used < attemptTime; attempt++ {
 		conditions := maps.Clone(f.conditions)
-		if attempt > 0 { // What a goroutine draws for select and maps depends on its number, which has changed.
+		if attempt > 0 { // A goroutine's random numbers for select and maps depend on its number, which has changed.
 			conditions[seed] = attempt
 		}
 		choices := conditions

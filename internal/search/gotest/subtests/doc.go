@@ -1,9 +1,9 @@
-// Package subtests takes a suite apart: a test whose subtests are tests of their own, as with testify. A [List] finds
-// the subtests by running the suite. [Only] selects some of them, and [TryInSuite] checks that the failure of one
-// does not come from the absence of the others.
+// Package subtests splits a suite into its subtests. A suite is a test whose subtests are independent tests, as with
+// testify. A [List] finds the subtests by running the suite. [Only] selects some of them, and [TryInSuite] checks that
+// the failure of one subtest is not caused by the absence of the other subtests.
 //
-// That check proves only a failure. If it does not repeat one, the subtest depends on the others, or the failure needs
-// random numbers that the attempts have not drawn.
+// That check can only confirm a failure. If it does not repeat the failure, either the subtest depends on the other
+// subtests, or the failure needs random numbers that the attempts have not drawn.
 //
 //simvet:outside it runs test binaries
 package subtests

@@ -15,8 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// searchIn looks for the failure among the races that a test has during the subtest. Anchors do not fit goroutines
-// that subtests share, such as those of a server's connections, because earlier subtests have used them.
+// searchIn looks for the failure among the races that a test has during the subtest. It is needed because anchors (see
+// anchor.go) do not fit goroutines that subtests share, such as the goroutines of a server's connections: earlier
+// subtests have already used them.
 func (f failure) searchIn(ctx context.Context, t run.Test) account.Outcome {
 	g := planner.New(planner.Options{
 		LongDelays: t.LongDelays, Bursts: true, Module: t.Package.Module, Folder: t.Package.Folder,

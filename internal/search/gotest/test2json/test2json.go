@@ -66,7 +66,7 @@ func Write(out io.Writer, r search.Result, verbose bool, now time.Time) (err err
 	return err
 }
 
-// outcomesOf returns an outcome for each test, and one for each package that has something to say.
+// outcomesOf returns an outcome for each test, and one for each package that has output of its own.
 func outcomesOf(r search.Result, verbose bool) (all []outcome) {
 	add := func(o outcome) {
 		at := slices.IndexFunc(all, func(known outcome) bool { return known.pkg == o.pkg && known.test == o.test })
@@ -111,7 +111,7 @@ func outcomesOf(r search.Result, verbose bool) (all []outcome) {
 }
 
 func topOf(test string) string {
-	if members := gotest.Neighbors(test); members != nil { // A replay has only this group.
+	if members := gotest.Neighbors(test); members != nil { // A replay has no test besides this group.
 		return members[len(members)-1]
 	}
 	top, _, _ := strings.Cut(test, "/")

@@ -58,8 +58,8 @@ func (s *suite) generate(p *typetest.Package, c search.Config) {
 	}
 }
 
-// Open implements search.Suite. It builds the test that the file has: after a fix, another one might be generated,
-// which could pass for that reason alone.
+// Open implements search.Suite. It builds the test that the failure file contains: after a fix, a different test might
+// be generated, which could pass for that reason alone.
 func (s *suite) Open(ctx context.Context, b *search.Build, file explore.File) error {
 	importPath, name, _ := search.TestOf(file.Scenario)
 	packages, err := s.load(ctx, b, []string{importPath})

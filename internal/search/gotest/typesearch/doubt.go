@@ -24,7 +24,7 @@ func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) accoun
 	return rerun{ctx, t, *f.Program}.judge(test.Test, p, f.Kind == explain.NoEnd)
 }
 
-// doubtOf returns what the source and the failing run say against a failure, or "".
+// doubtOf returns a reason, from the source or from the failing run, why a failure may not be a bug, or "".
 func (g generated) doubtOf(f explain.Finding) account.Reason {
 	switch {
 	case f.Kind == explain.NoEnd && (f.Program == nil || g.MayPoll):
@@ -109,7 +109,7 @@ func (c rerun) with(p program.Program) rerun {
 	return c
 }
 
-// waits reports whether a call of a sequential order takes time.
+// waits reports whether any call takes time when the calls run sequentially.
 func waits(s program.Specification) bool {
 	return s.Took > time.Millisecond ||
 		slices.ContainsFunc(slices.Concat(s.Possible...), func(values []string) bool { return values == nil })

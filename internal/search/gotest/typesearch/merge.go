@@ -68,7 +68,8 @@ func (s *suite) suspects(f explain.Finding) []typetest.Access {
 	return typetest.Suspects(test.pkg.Accesses(f.Accesses))
 }
 
-// hasSuspectsOf reports whether a data race has each of the less protected accesses of another race.
+// hasSuspectsOf reports whether the data race race has all suspect accesses of other: the accesses that probably lack a
+// lock.
 func (s *suite) hasSuspectsOf(race, other explain.Finding) bool {
 	own, wanted := s.suspects(race), s.suspects(other)
 	return len(wanted) > 0 && !slices.ContainsFunc(wanted, func(a typetest.Access) bool {

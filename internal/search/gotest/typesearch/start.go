@@ -14,7 +14,7 @@ import (
 
 // These limits end a process in which a goroutine spins. Generated arguments often cause that.
 const (
-	// quickSteps suffices without goroutines that poll. In a long call, each of program.SurveySteps counts 17 times.
+	// quickSteps is enough unless goroutines poll. In a long call, each of program.SurveySteps may cost 17 steps.
 	quickSteps = 25 * program.SurveySteps
 	maxSteps   = 3 * program.GeneratedBudget
 	maxSpin    = 5 * time.Second
@@ -33,7 +33,7 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 	// Use no run server: it would replace the temporary folder, the only one that a confined process may write to.
 	p.Prepare, p.Sharing.Pool = s.confine, nil
 	t.Assertions = nil                              // A confined process cannot write the log of assertions.
-	if o.Play.Test != "" || o.Play.IsSequential() { // Shrinking and the controls make up to millions of calls.
+	if o.Play.Test != "" || o.Play.IsSequential() { // Shrinking and control runs make up to millions of calls.
 		p.Env = append(slices.Clip(p.Env), firewall.Repeats)
 	}
 	switch {

@@ -1,9 +1,10 @@
 // Package typesearch is the suite of `windtunnel test --types`. It searches the tests that package typetest generates,
 // without a change to the user's files.
 //
-// Each package is built twice, and half of the runs have the race detector. The others are faster, and can compare
-// results by the real-time order of their calls. Every process is confined. A failure that may follow from a guess
-// of the generator gets no verdict: it is a note, with the command that writes its test as a draft.
+// Each package is built twice, and half of the runs have the race detector. The other runs are faster, and can compare
+// results by the real-time order of their calls. Every process is confined: it cannot start processes, or write outside
+// its temporary folder. A failure that may follow from a guess of the generator gets no verdict: it is a note, with the
+// command that writes its test as a draft.
 //
 //simvet:outside it builds and runs programs
 package typesearch
@@ -43,7 +44,7 @@ type generated struct {
 	pkg *typetest.Package
 }
 
-// testKey identifies a test, whose name may have a program.
+// testKey identifies a test. It ignores a program of ops.Check that the test's name may select.
 func testKey(importPath, test string) string {
 	top, _, _ := strings.Cut(test, "/")
 	return importPath + "." + top
@@ -100,7 +101,8 @@ func (s *suite) accounts(all []search.Searchable) []account.Account {
 	return accounts
 }
 
-// draftAdvice names the command that writes a generated test, whose name may have a program, into its package.
+// draftAdvice names the command that writes a generated test into its package. The test's name may select a program of
+// ops.Check.
 func draftAdvice(importPath, test string) string {
 	top, _, _ := strings.Cut(test, "/")
 	return "edit its test: windtunnel ops --write " + importPath + "." + strings.TrimPrefix(top, typetest.Prefix)
@@ -149,7 +151,7 @@ func (s *suite) Source(t run.Test) string {
 // Untested implements search.Generator.
 func (s *suite) Untested() []search.Searchable { return s.untested }
 
-// confine uses the launcher, which exists only after the build.
+// confine confines a process. It looks up the launcher at each call, because the launcher exists only after the build.
 func (s *suite) confine(command *exec.Cmd) { s.launcher.Confine(command) }
 
 // WritePlain implements search.Generator.

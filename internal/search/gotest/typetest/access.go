@@ -25,11 +25,12 @@ const (
 // Access is one side of a data race.
 type Access struct {
 	function, entry string // the innermost and the outermost function of the package in its stack
-	line            int    // in function; 0 in the generated test
+	line            int    // the line in the innermost function; 0 in the generated test
 	protection      protection
 }
 
-// isInTest reports whether the generated test has made the access, to a result of a method: see exposesState.
+// isInTest reports whether the generated test itself has made the access, while using the result of a method; see
+// exposesState.
 func (a Access) isInTest() bool { return strings.Contains(a.function, "."+Prefix) }
 
 // Accesses describes the accesses of a data race by their stacks, which begin with the innermost call.

@@ -15,7 +15,7 @@ const (
 	maxAttempts       = 12 // how many constructions from tests are type-checked
 )
 
-// candidate is a way to construct the subject.
+// candidate is a way to construct the subject, which is the type under test.
 type candidate struct {
 	*writer
 	constructor
@@ -69,14 +69,14 @@ func (s *subject) write(name string) (tests []Test) {
 	return tests
 }
 
-// needsOtherTest reports whether a method requires two tests of its type, one with it and one without. A doubtful call
-// that often fails hides the failures of other methods. A result that varies keeps all results from being compared. A
-// method that launches a loop cannot be combined with a direct call of that loop.
+// needsOtherTest reports whether a method requires two tests of its type, one with it and one without. A call that may
+// be a misuse, and that often fails, hides the failures of other methods. A result that varies keeps all results from
+// being compared. A method that launches a loop cannot be combined with a direct call of that loop.
 func (m method) needsOtherTest() bool {
 	return m.launches || m.doubt != "" || m.isConcurrent() && m.does(varies)
 }
 
-// omits reports whether another test of the type calls an operation in place of this test.
+// omits reports whether this test leaves out an operation because another test of the same type calls it.
 func (w *writer) omits(o operation) bool {
 	if !w.isOther {
 		return o.launches
@@ -147,7 +147,7 @@ func byNovelty(all []candidate, chosen candidate) (novel []candidate) {
 	return novel
 }
 
-// novelty counts the features. A feature that adds background work outweighs several options.
+// novelty scores the features of a candidate. A feature that adds background work outweighs several options.
 func (c candidate) novelty() (sum int) {
 	for _, feature := range c.features {
 		sum++
@@ -158,8 +158,8 @@ func (c candidate) novelty() (sum int) {
 	return sum
 }
 
-// takesSize reports whether the usual constructor first takes an integer. Tests choose sizes that the few calls of
-// a program do not fill, so the guessed size is a further configuration.
+// takesSize reports whether the first parameter of the usual constructor is an integer. The package's tests choose
+// sizes that the few calls of a generated program do not fill, so a guessed small size is a further configuration.
 func (w *writer) takesSize() bool {
 	all := w.constructorsOf(w.object)
 	if len(all) == 0 || !all[0].Exported() || len(w.arguments(all[0].Signature())) == 0 {

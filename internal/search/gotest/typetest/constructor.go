@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// constructor is a function that returns a fresh value of the subject.
+// constructor is a function that returns a fresh value of the subject, which is the type under test.
 type constructor struct {
 	result types.Type // a pointer or an interface
 	body   string
@@ -26,7 +26,7 @@ func shareable(t types.Type) (_ types.Type, operator string) {
 	return types.NewPointer(t), "&"
 }
 
-// learnedConstructor makes a value as a test does.
+// learnedConstructor returns a constructor that makes a value in the same way as one of the package's tests.
 func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 	x := &excerpt{writer: w}
 	shared, operator := shareable(v.object.Type())
@@ -66,7 +66,8 @@ func isLiteral(e ast.Expr) bool {
 	return is[*ast.CompositeLit](e)
 }
 
-// isAssembled reports whether an expression calls a helper of the tests that has a literal of the subject.
+// isAssembled reports whether an expression calls a helper of the tests that contains a composite literal of the
+// subject.
 func (w *writer) isAssembled(e ast.Expr) bool {
 	at := slices.IndexFunc(w.usage.functionCalls, func(c testCall) bool { return c.CallExpr == e })
 	if at < 0 {
@@ -127,7 +128,7 @@ func isEasyToGuess(v *types.Var) bool {
 	return ok && basic.Info()&types.IsString == 0 || v.Type().String() == "io.Writer"
 }
 
-// guessedConstructor makes a value that no test shows.
+// guessedConstructor returns a constructor for a type that none of the package's tests constructs.
 func (w *writer) guessedConstructor() (constructor, error) {
 	if w.isPackage() {
 		return constructor{result: types.NewPointer(w.named.Underlying()), body: "{ return nil }"}, nil
@@ -138,7 +139,7 @@ func (w *writer) guessedConstructor() (constructor, error) {
 	}
 	var lack error
 	for _, f := range w.constructorsOf(w.object) {
-		if lack != nil && !f.Exported() { // A private constructor may leave out what the exported one adds.
+		if lack != nil && !f.Exported() { // An unexported constructor may omit what the exported one adds.
 			continue
 		}
 		w.inside, w.missing = w.inside || !f.Exported(), ""

@@ -38,7 +38,7 @@ func (w *writer) derived(c constructor) (_ constructor, ok bool) {
 	return c, false
 }
 
-// returnsReceiver reports whether a method only allows a chain of calls.
+// returnsReceiver reports whether a method just returns its receiver, to allow a chain of calls.
 func (p *Package) returnsReceiver(m method) bool {
 	return every(p.bodiesOf(m.Func), func(f *ast.FuncDecl) bool {
 		if len(f.Body.List) == 0 {

@@ -14,11 +14,11 @@ import (
 type Failure struct {
 	Kind     program.Kind
 	Program  program.Program
-	Accesses []Access            // of a data race
-	Stuck    []program.Goroutine // what a hang or a leak has left
+	Accesses []Access            // the accesses of a data race
+	Stuck    []program.Goroutine // the goroutines that a hang or a leak has left
 }
 
-// Doubt returns why a failure of a test of the package may be no bug, or "".
+// Doubt returns why a failure of a test of the package may not be a bug, or "".
 func (p *Package) Doubt(t Test, f Failure) account.Reason {
 	calls := t.methodsOf(t.racingCalls(f.Program, f.Accesses))
 	isConcurrent := len(f.Program.Beside) > 1
@@ -34,7 +34,7 @@ func (p *Package) Doubt(t Test, f Failure) account.Reason {
 		return account.DeniedUse
 	case isConcurrent && t.promise < implied && !(allLock && (f.Kind == program.Race || waitForMutexes(f.Stuck))):
 		return account.Unpromised
-	case f.Kind == program.Race && isConcurrent && t.mayLackNoLock(calls, f.Accesses):
+	case f.Kind == program.Race && isConcurrent && t.mayBeMisuse(calls, f.Accesses):
 		return account.Unlocked
 	case f.Kind == program.Race:
 	case t.Type == packageName:
@@ -82,8 +82,9 @@ func (t Test) racingCalls(p program.Program, accesses []Access) (racing []progra
 	return racing
 }
 
-// mayLackNoLock reports whether nothing shows that the methods of a data race are meant to run beside each other.
-func (t Test) mayLackNoLock(racing []method, accesses []Access) bool {
+// mayBeMisuse reports whether a data race may be a misuse of the type, because nothing shows that its methods are meant
+// to run concurrently.
+func (t Test) mayBeMisuse(racing []method, accesses []Access) bool {
 	if t.promise == stated || every(racing, method.isConstructor) {
 		return false
 	}
@@ -105,7 +106,8 @@ func fieldsOf(t *types.Named) []*types.Var {
 	return nil
 }
 
-// countUnreleased returns how many values the calls of a program return whose methods their goroutine does not call.
+// countUnreleased returns how many handles (see isHandle) the calls of a program obtain and never release. A goroutine
+// releases a handle by calling one of its methods.
 func (t Test) countUnreleased(p program.Program) (count int) {
 	for _, calls := range append([][]program.Call{p.Before, p.After}, p.Beside...) {
 		held := 0
@@ -156,7 +158,8 @@ func (t Test) WithoutObservers(p program.Program) (_ program.Program, ok bool) {
 	return p, ok && len(written) > 1
 }
 
-// ClosingFirst returns a program that closes the value before its concurrent calls, if it does so after them.
+// ClosingFirst returns the program with its closing call moved before the concurrent calls. It is not ok unless the
+// program closes the value after them.
 func (t Test) ClosingFirst(p program.Program) (_ program.Program, ok bool) {
 	at := slices.IndexFunc(p.After, func(c program.Call) bool { return t.methods[c.Operation].isClosing() })
 	if at < 0 {

@@ -22,12 +22,12 @@ const (
 	spawns                       // starts a goroutine
 	sleeps                       // waits for a timer
 	ticks                        // starts a ticker or a timer
-	sweeps                       // synchronizes for each of several parts, such as shards
+	sweeps                       // synchronizes once for each of several parts, such as shards
 	registers                    // stores something in a variable of the package
 	locks                        // locks a mutex
 	unlocks                      // unlocks a mutex
-	blocks                       // may wait for something else than a mutex, or returns with one locked
-	varies                       // has a result that depends on the scheduler by design, as TryLock has
+	blocks                       // may wait for something other than a mutex, or returns with a mutex locked
+	varies                       // has a result that depends on the scheduler by design, as TryLock does
 	stores                       // creates files
 	measures                     // reads the clock, or compares times
 	reflects                     // asks for the type of a value
@@ -38,7 +38,8 @@ const (
 	synchronizes = guards | signals
 )
 
-// fields is a set of struct fields or of variables. It does not tell the values of a type apart.
+// fields is a set of struct fields or of variables. It does not distinguish the same field in different values of a
+// type.
 type fields map[*types.Var]bool
 
 func (f fields) meets(other fields) bool {
@@ -147,7 +148,8 @@ func (p *Package) directEffects(f *ast.FuncDecl) effects {
 	return e
 }
 
-// channelAction returns the action of a send or a receive. It does not block as a case of a select with a default.
+// channelAction returns the action of a send or a receive. A send or receive that is a case of a select with a default
+// does not block.
 func channelAction(n ast.Node, stack []ast.Node) action {
 	isDefault := func(s ast.Stmt) bool { return s.(*ast.CommClause).Comm == nil }
 	for i, outer := range stack {
@@ -343,7 +345,7 @@ func isInstanceOf(t types.Type, name *types.TypeName) bool {
 
 const maxCallDepth = 4
 
-// yields reports whether the first value of an expression may have a type, also behind an interface.
+// yields reports whether the first value of an expression may have the named type, directly or behind an interface.
 func (p *Package) yields(e ast.Expr, name *types.TypeName, depth int) bool {
 	t := p.typeOf(e)
 	if tuple, ok := t.(*types.Tuple); ok && tuple.Len() > 0 {
@@ -387,7 +389,7 @@ func (p *Package) effectsIn(code ast.Node) effects {
 	return p.effectsOf(called...)
 }
 
-// usesTime returns what the package does with time, outside of its tests.
+// usesTime returns the actions on clocks and timers that the package has outside of its tests.
 func (p *Package) usesTime() (all action) {
 	for name, object := range p.info.Uses {
 		if f, ok := object.(*types.Func); ok && f.Pkg() != nil && f.Pkg().Path() == "time" && !p.isInTest(name.Pos()) {

@@ -27,7 +27,7 @@ var (
 	exclusiveDoc = regexp.MustCompile(`(?i)single[- ](producer|consumer|reader|writer)`)
 )
 
-// promises reports whether a comment allows concurrent use, whatever else it denies.
+// promises reports whether some part of a doc comment allows concurrent use, even if another part restricts it.
 func promises(doc string) bool {
 	return promisingDoc.MatchString(denyingDoc.ReplaceAllString(doc, "."))
 }
@@ -80,7 +80,7 @@ func (p *Package) docOfMethod(f *types.Func) string {
 	return doc
 }
 
-// promise is how sure it is that a type is meant for concurrent use.
+// promise says how strong the evidence is that a type is meant for concurrent use.
 type promise int
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-func TestTheCodeDecidesWhatIsTried(t *testing.T) {
+func TestSourceCodeDecidesWhatGeneratedTestsCall(t *testing.T) {
 	p, tests := testsWith(t, "./evidence", map[string][]string{
 		"Library": {"Library).SetPaused", "Library).Sort"},
 		"Desk": {

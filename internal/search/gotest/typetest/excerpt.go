@@ -89,7 +89,8 @@ func (x *excerpt) needsItsTest(e ast.Expr) bool {
 	return false
 }
 
-// replacement returns what stands for an expression within some code, or "" if it stays.
+// replacement returns the text that replaces an expression in the copy of some code, or "" if the expression is copied
+// as it is.
 func (x *excerpt) replacement(e ast.Expr, code ast.Node) string {
 	root := x.rootOf(e)
 	if text := x.duration(e); text != "" {
@@ -139,7 +140,8 @@ func (x *excerpt) duration(e ast.Expr) string {
 // maxExampleDepth bounds the steps from a name to an example of its value.
 const maxExampleDepth = 8
 
-// inlined returns a value for an expression whose root is a local name that no statement can declare, or "".
+// inlined returns a value to use for an expression whose root is a local name that cannot be declared by copying a
+// statement, such as a parameter. It returns "" if there is none.
 func (x *excerpt) inlined(e ast.Expr, root types.Object) string {
 	value, t := x.info.Types[e].Value, x.typeOf(e)
 	switch _, isConstant := root.(*types.Const); {
@@ -164,7 +166,8 @@ func (x *excerpt) inlined(e ast.Expr, root types.Object) string {
 	return x.argument(t)
 }
 
-// destinationOf returns the field or the parameter of the package that gets an expression within a node, or nil.
+// destinationOf returns the package's field or parameter to which the node parent assigns or passes an expression, or
+// nil.
 func (x *excerpt) destinationOf(e ast.Expr, parent ast.Node) (destination *types.Var) {
 	switch parent := parent.(type) {
 	case *ast.KeyValueExpr:
@@ -233,7 +236,7 @@ func (x *excerpt) declare(object types.Object, until token.Pos) {
 	}
 	// A value from a registry would carry its state from one run to the next.
 	x.failed = x.failed || v == nil || v.value != nil && x.effectsIn(v.value).does(registers)
-	// The count of a WaitGroup fits only the calls of the original test.
+	// The count of a WaitGroup is right only for the calls of the original test.
 	x.failed = x.failed || strings.TrimPrefix(object.Type().String(), "*") == "sync.WaitGroup"
 	if x.failed || slices.Contains(x.declared, object) {
 		return

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// packageName stands for a type in the test of a package's functions. It is a keyword, so no type has that name.
+// packageName takes the place of a type's name in the test of a package's functions. It is a keyword, so no type has
+// that name.
 const packageName = "package"
 
 func (s *subject) isPackage() bool { return s.object.Name() == packageName }
@@ -54,7 +55,7 @@ func (m method) isConstructor() bool {
 		!strings.Contains(m.Name(), "Global") && !strings.Contains(m.Name(), "Regist")
 }
 
-// isMutex reports whether a variable is a mutex, or a struct without a name that has one.
+// isMutex reports whether a variable is a mutex, or an anonymous struct that contains a mutex.
 func isMutex(v *types.Var) bool {
 	if s, ok := v.Type().(*types.Struct); ok {
 		return slices.ContainsFunc(slices.Collect(s.Fields()), isMutex)

@@ -21,7 +21,7 @@ func (w *writer) arguments(signature *types.Signature) (texts []string) {
 	return texts
 }
 
-// pipe is a connection whose peer reads everything, and sends nothing.
+// pipe is the source of an expression for a connection whose peer reads everything, and sends nothing.
 const pipe = "func() {net}.Conn {\nconn, peer := {net}.Pipe()\ngo {io}.Copy({io}.Discard, peer)\nreturn conn\n}()"
 
 // listener is the source of an expression for a net.Listener to which nobody connects.
@@ -103,7 +103,7 @@ func (w *writer) argument(t types.Type) string {
 	return "nil"
 }
 
-// lacking notes that no value of a type is known, and returns what stands for it.
+// lacking notes that no value of a type is known, and returns a placeholder for the value.
 func (w *writer) lacking(t types.Type) string {
 	w.missing = cmp.Or(w.missing, shortName(t))
 	if w.isDraft {
@@ -112,7 +112,8 @@ func (w *writer) lacking(t types.Type) string {
 	return "nil"
 }
 
-// configuration returns a struct such as Config with its sizes and callbacks, which are often required, or "".
+// configuration returns a literal of a struct such as Config, or "". It sets the sizes and callbacks, which are often
+// required.
 func (w *writer) configuration(t types.Type) string {
 	named := namedOf(t)
 	if fieldsOf(named) == nil || named.Obj().Pkg() != w.types || !strings.HasSuffix(named.Obj().Name(), "Config") {
@@ -166,8 +167,8 @@ var (
 	fileName   = regexp.MustCompile(`(?i)(path|file|filename)$`)
 )
 
-// temporaryPath returns a new path for a parameter or a field that says where the type keeps its files, or "". The path
-// of a test may not be writable, and would carry files from one run to the next.
+// temporaryPath returns a new path for a parameter or a field that says where the type keeps its files, or "". A path
+// that is copied from a test may not be writable, and would carry files from one run to the next.
 func (w *writer) temporaryPath(v *types.Var) string {
 	switch {
 	case v == nil || v.Type() != types.Typ[types.String] || !w.does(stores):
@@ -179,7 +180,7 @@ func (w *writer) temporaryPath(v *types.Var) string {
 	return ""
 }
 
-// maxNesting bounds the constructors within each other in a guessed argument.
+// maxNesting bounds how deeply constructor calls are nested in a guessed argument.
 const maxNesting = 2
 
 // constructed returns a call of a function that returns a type of the package, or "". It reports whether the type has a

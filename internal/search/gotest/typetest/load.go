@@ -43,7 +43,7 @@ type Package struct {
 	texts           map[string][]byte // by file name
 	inside, outside []*ast.File       // the package with its tests, and the external tests
 	types           *types.Package
-	info            *types.Info // of inside and outside
+	info            *types.Info // type information for the files in inside and outside
 	importer        *importer
 	functions       []*ast.FuncDecl // the functions with a body, in the order of the source
 	declarations    map[types.Object]*ast.FuncDecl
@@ -53,7 +53,7 @@ type Package struct {
 }
 
 // Load reads the packages that match patterns in a folder. flags are for go list. It compiles only their imports, and
-// tolerates errors in tests: a shell may have created the file for the output already.
+// tolerates errors in test files: a shell redirection may already have created an empty file for the generated test.
 func Load(ctx context.Context, folder string, flags, patterns []string) ([]*Package, error) {
 	list := func(options string, patterns []string) ([]listed, error) {
 		args := slices.Concat([]string{"list", "-e"}, strings.Fields(options), flags, []string{"--"}, patterns)
@@ -144,7 +144,7 @@ func (p *Package) parse(names []string) (files []*ast.File) {
 	return files
 }
 
-// check type-checks files, and returns the first error whose position counts.
+// check type-checks files, and returns the first error at a position for which counts is true.
 func (p *Package) check(
 	path string, files []*ast.File, info *types.Info, counts func(token.Pos) bool,
 ) (pkg *types.Package, first error) {

@@ -15,7 +15,8 @@ type lockset struct {
 	visited       map[*ast.FuncDecl]protection
 }
 
-// lacksLock reports whether an access of this method has too weak a lock for an access of another one.
+// lacksLock reports whether this method accesses a variable with too weak a lock, given how the method of other
+// accesses it.
 func (l *lockset) lacksLock(other *lockset) bool {
 	for v, held := range l.reads {
 		if _, isWritten := other.writes[v]; isWritten && held == unprotected {
@@ -52,7 +53,7 @@ func weaken[K comparable](all map[K]protection, key K, held protection) bool {
 	return true
 }
 
-// addAccesses adds what a function does if its caller holds a lock.
+// addAccesses adds the accesses of a function to l. outer is the lock that the function's caller holds.
 func (p *Package) addAccesses(l *lockset, function *types.Func, outer protection) {
 	for _, f := range p.bodiesOf(function) {
 		if !weaken(l.visited, f, outer) {

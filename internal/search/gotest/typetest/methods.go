@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// role says when programs call a method.
+// role says when the generated programs of ops.Check call a method.
 type role int
 
 const (
@@ -23,9 +23,9 @@ const (
 	mayClose         // as the last call of a goroutine, and at any time
 	serving          // in a goroutine of its own, before the other calls
 	closing          // once, as the last call of a goroutine
-	closingSafe      // like closing, but by two goroutines
+	closingSafe      // like closing, but two goroutines may call it
 	joining          // after the other calls
-	configuring      // only as the test that has constructed the value does
+	configuring      // only in the way in which the package's test that constructs the value calls it
 	forbidden        // never, because the method leaves locking to its caller
 	fatal            // never, because it ends the process
 	formatting       // never, because fmt or a decoder calls it
@@ -71,7 +71,7 @@ func (m method) isObserver() bool {
 		len(m.writes)+len(m.assigns) == 0 && !m.does(signals|spawns)
 }
 
-// returnsData reports whether a method has a result that is no error.
+// returnsData reports whether a method has a result that is not an error.
 func (m method) returnsData() bool {
 	return m.Signature().Results().Len() > 0 && m.Signature().Results().At(0).Type().String() != "error"
 }
@@ -79,7 +79,7 @@ func (m method) returnsData() bool {
 // isRestricted reports whether the name or the comment of a method limits its use.
 func (m method) isRestricted() bool { return restricts(m.doc) || unsafeName.MatchString(m.Name()) }
 
-// does reports whether any method has one of some actions.
+// does reports whether any method has one of the actions in a.
 func (s *subject) does(a action) bool {
 	return slices.ContainsFunc(s.methods, func(m method) bool { return m.does(a) })
 }
@@ -335,7 +335,7 @@ func takesFunction(m method) bool {
 }
 
 // isSetter reports whether a method changes something without synchronization, while nothing shows that it may run
-// beside others. It is either setup, or has forgotten its lock.
+// beside others. Such a method is either meant for setup, or lacks a lock by mistake.
 func (s *subject) isSetter(m method, all []method) bool {
 	return !m.does(synchronizes) && !m.isTestedConcurrently() && !promises(m.doc) && len(m.writes) > 0 &&
 		slices.ContainsFunc(all, func(other method) bool { return other.does(synchronizes) })

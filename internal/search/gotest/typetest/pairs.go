@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// pair is two methods that programs should call at the same time.
+// pair is two methods that the generated programs of ops.Check should call at the same time.
 type pair struct {
 	a, b string
 	rank int // higher ranks come first

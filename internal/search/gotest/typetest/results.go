@@ -9,7 +9,7 @@ import (
 )
 
 // consuming returns statements that make a call, use its first result as a caller would, and return its results. It
-// returns "" if the result needs no use.
+// returns "" if the result need not be used.
 func (v *values) consuming(o operation, call string) string {
 	var use string
 	switch {

@@ -66,7 +66,7 @@ func (p *Package) sendsAt(file string, line int) (channels []ast.Expr, ok bool) 
 }
 
 // isPrivate reports whether no caller can get a channel: it is in an unexported variable or field, which the package
-// never copies, and sets only to a new channel.
+// never copies, and to which it assigns only new channels.
 func (p *Package) isPrivate(channel ast.Expr) bool {
 	v := p.variableOf(channel)
 	if v == nil || v.Exported() || v.Pkg() != p.types {
@@ -99,7 +99,8 @@ func (p *Package) variableOf(e ast.Expr) *types.Var {
 	return nil
 }
 
-// keepsChannel reports whether a node that has a channel variable as an operand neither copies it, nor copies to it.
+// keepsChannel reports whether a node that uses the channel variable v keeps it private: the node neither copies the
+// channel elsewhere, nor assigns an existing channel to v.
 func keepsChannel(n ast.Node, channel ast.Expr, v *types.Var) bool {
 	isCall := func(e ast.Expr, names ...string) bool {
 		call, ok := e.(*ast.CallExpr)

@@ -11,7 +11,8 @@ import (
 // stub is a type that a test declares for an interface. It has no state, so it is safe for concurrent use.
 type stub struct{ name, declaration string }
 
-// stubSuffix ends the name of a stub until the name of its test is known. The tests of a package share a scope.
+// stubSuffix ends the name of a stub until the name of its test is known. Each stub is then named after its test,
+// because the tests of a package share a scope.
 const stubSuffix = "ForThisTest"
 
 // maxStubs bounds the stubs of a test, whose methods may return further interfaces.
@@ -37,8 +38,8 @@ func (w *writer) stubOf(t types.Type, u *types.Interface) string {
 }
 
 // stubMethod returns the signature and the body of a method of a stub. Its results are zero values, with two
-// exceptions. It returns an object, because callers expect one beside a nil error. Read returns io.EOF and Write
-// consumes all bytes, because callers would otherwise retry forever.
+// exceptions. A result that callers probably use without a nil check is a real object, because they expect one with a
+// nil error. Read returns io.EOF and Write consumes all bytes, because callers would otherwise retry forever.
 func (w *writer) stubMethod(m *types.Func) string {
 	s, inner := m.Signature(), *w
 	if s.Params().Len() == 1 && s.Params().At(0).Type().String() == "[]byte" && s.Results().Len() == 2 &&

@@ -14,7 +14,8 @@ import (
 // sequential order shows that value to another call, so a result that depends on it varies by design, as the result of
 // TryLock does.
 
-// change is a store of a constant in a field, or a step of a counter or of a channel.
+// change is a store of a constant in a field, an increment or decrement of a counter, or a send or receive on a
+// channel.
 type change struct {
 	field  *types.Var
 	isStep bool
@@ -52,7 +53,7 @@ func isConditional(n ast.Node) bool {
 	return false
 }
 
-// changeBy returns the change that a node makes. It has no field if there is none.
+// changeBy returns the change that a node makes. Its field is nil if the node changes nothing.
 func (p *Package) changeBy(n ast.Node) change {
 	store := func(target, value ast.Expr, isStep bool) change {
 		if constant := p.info.Types[value].Value; constant != nil {

@@ -1,9 +1,9 @@
 // Package typetest writes tests that call Check of package sim/ops for the types of a package.
 //
 // The source tells which fields and locks a method uses (effects.go). The package's own tests and Examples tell how a
-// value is constructed, which arguments are valid, and which methods run only during setup (usage.go, excerpt.go). From
-// both follow the role of each method (methods.go), and the evidence that a type is meant for concurrent use
-// (evidence.go). All of that is a guess, so a test is type-checked before it is returned.
+// value is constructed, which arguments are valid, and which methods run only during setup (usage.go, excerpt.go).
+// These two sources determine the role of each method (methods.go), and the evidence that a type is meant for
+// concurrent use (evidence.go). All of that is a guess, so a test is type-checked before it is returned.
 //
 // A generated test that copies its constructor from an existing test is in the same package as that test. Any other
 // generated test is in an external test package, such as pool_test, unless it needs unexported names.
@@ -37,7 +37,7 @@ const opsPath = "github.com/windtunnel/windtunnel/sim/ops"
 // Test is the test of a type.
 type Test struct {
 	Type        string
-	Name        string   // of the test function
+	Name        string   // the name of the test function
 	Source      []byte   // a whole file; nil if there is a Problem
 	Problem     error    // why the type has no test
 	LeftOut     []string // the methods that the test does not call concurrently, each with the reason
@@ -101,8 +101,9 @@ func (p *Package) Tests() (tests []Test) {
 	return tests
 }
 
-// Stored returns a test of Tests with the source from a failure file. It keeps only the doubts that this source states,
-// so that a doc comment added to the type later cannot turn the stored failure into a note.
+// Stored returns a test of Tests with the source from a failure file. It keeps only those doubts about concurrent use
+// that the comments in this source state, so that a doc comment added to the type later cannot turn the stored failure
+// into a note.
 func (p *Package) Stored(name string, source []byte) Test {
 	test := Test{Type: strings.TrimPrefix(name, Prefix), Name: name, ComparesResults: true, promise: stated}
 	for _, now := range p.Tests() {
@@ -127,12 +128,12 @@ func (p *Package) Stored(name string, source []byte) Test {
 type Draft struct {
 	Package, Name string // the import path, and the test function
 	Source        []byte
-	Path          string // of its file; empty if the type belongs to another module
+	Path          string // the path of the draft's file; empty if the type belongs to another module
 	// CanImport reports that the module requires windtunnel, so that go test can build the file.
 	CanImport bool
 }
 
-// Write returns the draft for a type of a package. The name is the type's, after a package as for go list:
+// Write returns the draft for a type of a package. name is the type's name, after a package pattern as for go list:
 // "./pool.Pool", "example.com/pool.Pool", or "Pool" for the package in the folder.
 func Write(folder, name string) (d Draft, _ error) {
 	pattern, typeName := ".", name
@@ -284,7 +285,8 @@ func instantiate(t *types.Named) (*types.Named, error) {
 		"and name that", name, name, name)
 }
 
-// instantiateFrom chooses the arguments from a number on. It returns nil if none satisfy the constraints.
+// instantiateFrom chooses the type arguments from the index from on. It returns nil if no arguments satisfy the
+// constraints.
 func instantiateFrom(t *types.Named, arguments []types.Type, from int) *types.Named {
 	if from == len(arguments) {
 		instance, err := types.Instantiate(nil, t, arguments, true)

@@ -16,7 +16,7 @@ type usage struct {
 	calls         []testCall // the calls of methods
 	functionCalls []testCall
 	passed        map[types.Object]ast.Expr // the first value of a helper's parameter, or of a loop's key
-	ranged        map[types.Object]ast.Expr // what the variable of a loop is an element of
+	ranged        map[types.Object]ast.Expr // for the variable of a loop, the expression that the loop ranges over
 }
 
 // variable is a local variable of a test.
@@ -33,7 +33,7 @@ type testCall struct {
 	*ast.CallExpr
 	method       *types.Func
 	on           types.Type
-	receiver     *variable // nil if the receiver is no local variable
+	receiver     *variable // nil if the receiver is not a local variable
 	test         *ast.FuncDecl
 	isConcurrent bool // The call is not in the goroutine that has created the receiver.
 	isDetached   bool // as in go v.Run()
@@ -199,7 +199,7 @@ func startsGoroutine(n ast.Node) bool {
 	return is[*ast.GoStmt](n)
 }
 
-// rootOf returns a for a.b[i].c, or nil.
+// rootOf returns the object at the root of an expression, such as a in a.b[i].c, or nil.
 func (p *Package) rootOf(e ast.Expr) types.Object {
 	switch e := e.(type) {
 	case *ast.SelectorExpr:
@@ -212,7 +212,7 @@ func (p *Package) rootOf(e ast.Expr) types.Object {
 	return nil
 }
 
-// callsOn returns the calls whose receiver has a type, also behind an interface.
+// callsOn returns the calls whose receiver has the named type, directly or behind an interface.
 func (u *usage) callsOn(p *Package, name *types.TypeName) []testCall {
 	return slices.DeleteFunc(slices.Clone(u.calls), func(c testCall) bool {
 		return !isInstanceOf(c.on, name) && !p.isOnlyImplementation(name, c.on) &&

@@ -25,7 +25,8 @@ type values struct {
 	made         []types.Type
 }
 
-// callable returns the operations that programs may call and have arguments for. The test names the others.
+// callable returns the operations that programs may call and have arguments for. It adds the other operations to
+// test.LeftOut.
 func (v *values) callable(all []operation, test *Test) []operation {
 	for { // An operation that is left out may have returned the argument of another.
 		v.settings, v.made = nil, nil
@@ -237,7 +238,7 @@ func chooser(result string, bodies []string) string {
 	return fmt.Sprintf("func(choice int) %s {\nswitch choice %% %d {\n%s}\n}", result, len(bodies), &cases)
 }
 
-// setsInterval matches the methods with whose duration of zero a goroutine would probably spin.
+// setsInterval matches the names of methods that would probably make a goroutine spin if they got a zero duration.
 var setsInterval = regexp.MustCompile(`^Start|Interval|Period|Speed|Rate|Delay|Frequency`)
 
 // fixed returns the argument of a test for a parameter whose generated values are probably invalid, or "".
@@ -259,8 +260,8 @@ func (v *values) fixed(o operation, index int) string {
 		return ""
 	}
 	bodies := v.bodies(special)
-	// The argument's type may act as a topic, on which the methods must agree. So prefer each method's first call:
-	// these tend to be in the same test.
+	// The argument's dynamic type may act as a topic, as in an event bus, so all methods must use the same type. Prefer
+	// each method's first call, because those calls tend to be in the same test.
 	if types.IsInterface(t) {
 		bodies = append(v.bodies(special[:1]), bodies...)
 	}

@@ -21,11 +21,11 @@ import (
 // writer writes one test.
 type writer struct {
 	*subject
-	imports map[string]string // the name for each path; the test need not use all
+	imports map[string]string // the name for each import path; the test need not use all imports
 	inside  bool              // the test is in the package of the type
 	isOther bool              // see omits
 	missing string            // the first type for which argument has returned nil, although a value is probably needed
-	stubs   map[string]*stub  // by the interface; the test need not use all
+	stubs   map[string]*stub  // by the interface; the test need not use all stubs
 	nesting int               // see maxNesting
 }
 
@@ -87,7 +87,8 @@ func (w *writer) checkedTest(name string, c constructor) (test Test) {
 			lines += "// left out: " + left + "\n"
 		}
 		call := w.ops("Check", "t", fmt.Sprintf("func() %s %s,\n%s", w.name(c.result), c.body, lines))
-		source, err := w.file("_", call) // The user may have kept a test of the real name.
+		// Check it under a blank name, because the user may already have a test with the real name.
+		source, err := w.file("_", call)
 		if err == nil {
 			_, err = w.Check(source)
 		}
@@ -193,7 +194,7 @@ func (w *writer) withHandles(operations []operation) []operation {
 	return operations
 }
 
-// handleOf returns the type of the package that has the methods of a result, or nil.
+// handleOf returns the package's type whose methods can be called on a result of an operation, or nil.
 func (w *writer) handleOf(o operation, result types.Type) *types.Named {
 	t := namedOf(result)
 	switch {
@@ -203,7 +204,7 @@ func (w *writer) handleOf(o operation, result types.Type) *types.Named {
 	case t.Obj().Pkg() == w.types:
 		return t
 	}
-	// For an interface of another package, it is the implementation whose fields the operation sets.
+	// For an interface of another package, use the implementation whose fields the operation sets.
 	for _, name := range w.implementations(t) {
 		if hasField(namedOf(name.Type()), func(field *types.Var) bool { return o.touches[field] }) {
 			return namedOf(name.Type())
@@ -231,7 +232,7 @@ var rules = map[role][]string{
 	mayStart: {"", "First"}, mayClose: {"", "Last"},
 }
 
-// minAimed is the number of operations from which a test names the pairs to call concurrently. With that many
+// minAimed is the smallest number of operations for which a test names the pairs to call concurrently. With that many
 // operations, random programs seldom contain a given pair.
 const minAimed = 6
 

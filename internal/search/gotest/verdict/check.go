@@ -24,7 +24,7 @@ func InFramework(function, file string) bool {
 	rest, ok := strings.CutPrefix(function, module)
 	return program.Internal(function, file) || ok && (strings.HasPrefix(rest, "sim/cluster.") ||
 		strings.HasPrefix(rest, "sim/check.") || strings.HasPrefix(rest, "internal/simlib/db/") ||
-		strings.HasPrefix(rest, "internal/db/")) // the same packages in the library of cd3ad208
+		strings.HasPrefix(rest, "internal/db/")) // the same packages at commit cd3ad208
 }
 
 // calls reports whether a stack has a function whose name begins with a prefix.
@@ -32,8 +32,8 @@ func calls(stack []records.Frame, prefix string) bool {
 	return slices.ContainsFunc(stack, func(f records.Frame) bool { return strings.HasPrefix(f.Function, prefix) })
 }
 
-// failedCheck returns the first call of Fail. It is not ok if there is none, or if package testing has made it because
-// of a panic or a data race, which have records of their own.
+// failedCheck returns the first call of Fail. It is not ok if there is none, or if package testing has made the call
+// because of a panic or a data race, which have records of their own.
 func (j judge) failedCheck() (_ records.Entry, ok bool) {
 	check, ok := j.log.First(records.Failed)
 	caller := slices.IndexFunc(check.Stack, func(f records.Frame) bool {
@@ -47,7 +47,7 @@ func (j judge) failedCheck() (_ records.Entry, ok bool) {
 // logged matches a message as package testing keeps it: after the name of a file, without its folder, and a line.
 var logged = regexp.MustCompile(`(?s)^([^\n]+?\.go):(\d+): ?(.*)$`)
 
-// checkFailure describes a failed check, and returns the other keys that it may have had.
+// checkFailure describes a failed check, and returns the keys that released versions may have given to it.
 func (j judge) checkFailure(check records.Entry) (f *explore.Failure, formerKeys []string) {
 	if f, ok := j.ginkgoFailure(check); ok {
 		return f, []string{unknownKey}
@@ -71,7 +71,7 @@ func (j judge) checkFailure(check records.Entry) (f *explore.Failure, formerKeys
 	// The message's line is not in the stack if a helper has added this cleanup, or has started this subtest.
 	case at < 0 && hasMessage:
 		return &explore.Failure{Key: former, Message: message}, nil
-	case at < 0: // Fail or FailNow, perhaps after a log
+	case at < 0: // Fail or FailNow without a message, perhaps after a log
 		at = j.ownFrame(check.Stack)
 		message = cmp.Or(message, gotest.LastLines(j.printed(), 10))
 	}

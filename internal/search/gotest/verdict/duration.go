@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Duration returns the virtual time of a run until its test has ended, without the time that goroutines which it has
-// left behind get after that.
+// Duration returns the virtual time of a run until its test has ended. It excludes the time that leftover goroutines
+// get after that.
 func Duration(r overlay.Result) time.Duration {
 	if ended, ok := r.Records.First(records.Ended, records.EndedFailed); ok {
 		return min(ended.At, r.Virtual)
@@ -18,8 +18,9 @@ func Duration(r overlay.Result) time.Duration {
 	return r.Virtual
 }
 
-// OwnDuration returns the least part of Duration for which the test itself has waited, and not the search. It is 0 for
-// a run with nodes, generated programs or a delay until a timer fires, which may add any time.
+// OwnDuration returns a lower bound for the part of Duration that the test's own waits have taken, as opposed to
+// injected delays. It is 0 for a run with nodes, generated programs or a delay until a timer fires, all of which may
+// add any amount of time.
 func OwnDuration(r overlay.Result) time.Duration {
 	if r.Nodes > 0 || playsPrograms(r.Records) {
 		return 0
@@ -34,7 +35,7 @@ func OwnDuration(r overlay.Result) time.Duration {
 	return max(own, 0)
 }
 
-// timeout is the failure of a test that passes only after a limit.
+// timeout returns the failure of a test that passes, but only after more virtual time than limit.
 func (j judge) timeout(limit time.Duration) *explore.Failure {
 	f := &explore.Failure{Message: fmt.Sprintf("the test waits for %v of virtual time, but go test ends it after %v",
 		Duration(j.run).Round(time.Second), limit)}

@@ -63,7 +63,8 @@ func failing(entries ...records.Entry) overlay.Result {
 	return overlay.Result{Ran: true, Records: records.Log{Entries: entries}}
 }
 
-// end is a way in which a run ends, with the key and a part of the message of its failure. It has no key if it passes.
+// end is a way in which a run ends, with the key and a part of the message of its failure. The key is empty if the run
+// passes.
 type end struct {
 	run          overlay.Result
 	key, message string

@@ -21,7 +21,7 @@ type Stored struct {
 	*explore.Failure
 	Guessed bool // the version that wrote the file derived keys from the output of tests
 	// OnlyFirstLines reports that the version that wrote the file has compared only the beginning of messages. The file
-	// then stands for all failures with that beginning, which had no files of their own.
+	// then stands for all failures with that beginning, because that version wrote no separate files for them.
 	OnlyFirstLines bool
 	Fixed          message.Values // see HasValues
 
@@ -53,7 +53,7 @@ func (s Stored) Is(f *explore.Failure) bool {
 		(f.Key == s.Key && (s.agrees(IdentityOf, f) || s.mayHaveMovedTo(f)) || IsSwapped(s.pkg, s.Failure, f))
 }
 
-// agrees compares the stored failure with another failure, as far as the file knows its identity.
+// agrees compares the stored failure with another failure, as far as the file has stored the parts of its identity.
 func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity, f *explore.Failure) bool {
 	stored, now := identify(s.pkg, s.Failure), identify(s.pkg, f)
 	if s.Guessed || strings.HasSuffix(s.Message, " other places") { // Released versions have listed only ten places.
@@ -62,14 +62,14 @@ func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity,
 	if s.OnlyFirstLines || s.Guessed {
 		stored.Phrases = now.Phrases
 	}
-	if hasOwnName(s.Failure) && stored.Form == "" { // Early versions of ops.Check have not named what is left.
+	if hasOwnName(s.Failure) && stored.Form == "" { // Early versions of ops.Check did not name the leftover goroutines.
 		stored.Form = now.Form
 	}
 	return stored.Agrees(now) && OperationsOf(f).Include(OperationsOf(s.Failure))
 }
 
-// mayHaveMovedTo reports whether a failure differs from the stored failure only in lines that could not be followed.
-// Those are the lines of dependencies, and the lines for which a released file has no text.
+// mayHaveMovedTo reports whether a failure differs from the stored failure only in lines that could not be followed
+// through the edits. Those are the lines of dependencies, and the lines whose text a file of a released version lacks.
 func (s Stored) mayHaveMovedTo(f *explore.Failure) bool {
 	now := IdentityOf(s.pkg, f).Positions()
 	isMissing := func(at string) bool { return !slices.Contains(now, at) }
@@ -102,7 +102,8 @@ func (v Verdict) HadKey(key string) bool {
 	return v.Failure != nil && (key == v.Failure.Key || slices.Contains(v.formerKeys, key))
 }
 
-// FormerKeys returns the keys that the version of the file may have given to the failure of a run with an output.
+// FormerKeys returns the keys that the version which wrote the file may have given to the failure of a run. v is the
+// run's verdict, and output is what it has printed.
 func (s Stored) FormerKeys(v Verdict, output []byte) []string {
 	switch {
 	case v.Failure == nil:
@@ -150,5 +151,5 @@ func (s Stored) MayBe(f *explore.Failure, formerKeys []string) bool {
 		return false
 	}
 	inSameFunction := closureNumber.ReplaceAllString(s.Function, "") == closureNumber.ReplaceAllString(f.Function, "")
-	return inSameFunction || SymptomOf(f) != DataRace && inSameFile(f.Key) // No message tells data races apart.
+	return inSameFunction || SymptomOf(f) != DataRace && inSameFile(f.Key) // The message cannot tell data races apart.
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestAStoredFailureIsToldFromOthers(t *testing.T) {
+func TestAStoredFailureIsDistinguishedFromOtherFailures(t *testing.T) {
 	failure := func(key, function, message string) *explore.Failure {
 		return CauseOf(explore.File{Failure: explore.FileFailure{Key: key, Function: function, Message: message}})
 	}
@@ -36,7 +36,7 @@ func TestAStoredFailureIsToldFromOthers(t *testing.T) {
 	}
 }
 
-func TestTheEndsOfANodeAreToldApartByTheirMessages(t *testing.T) {
+func TestExitsOfANodeAreDistinguishedByTheirMessages(t *testing.T) {
 	const ends = "node a has ended by itself, exit code 1\n"
 	of := func(key, message string) *explore.Failure {
 		return CauseOf(explore.File{Failure: explore.FileFailure{Key: key, Message: ends + message}})

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A spec of Ginkgo fails by a panic, which Ginkgo recovers. It tells package testing only that the suite has failed.
+// ginkgo is the import path of Ginkgo. A spec of Ginkgo fails by a panic, which Ginkgo recovers. Ginkgo tells package
+// testing only that the suite has failed.
 const ginkgo = "github.com/onsi/ginkgo"
 
 var (

@@ -30,7 +30,7 @@ func framesOf(stack string, frame *regexp.Regexp) (frames []records.Frame) {
 
 // A goroutine is an entry of a stack dump that the runtime has recorded.
 type goroutine struct {
-	function, position string // of the innermost frame of the program
+	function, position string // the function and position of the program's innermost frame
 	state              string // such as "chan receive"
 	stack              string
 	callers            []records.Frame // the frames below position
@@ -69,16 +69,16 @@ type Call struct {
 	Position string `json:"position"`
 }
 
-// A Waiter is a goroutine that cannot continue. Its callers are no part of the message, because they do not identify
+// A Waiter is a goroutine that cannot continue. Its callers are not part of the message, because they do not identify
 // the failure.
 type Waiter struct {
 	Call
 	State   string `json:"state"`
-	Callers []Call `json:"callers"` // those in the module, the innermost first
+	Callers []Call `json:"callers"` // the callers in the module, the innermost first
 }
 
-// waiters returns the goroutines of a dump that have callers in the module, equal ones only once. Those that wait for
-// a lock come first, because the others may just be idle.
+// waiters returns the goroutines of a dump that have callers in the module, without duplicates. The goroutines that
+// wait for a lock come first, because the other goroutines may just be idle.
 func (j judge) waiters(dump string) (all []Waiter) {
 	for _, g := range j.goroutines(dump) {
 		w := Waiter{Call: Call{g.function, g.position}, State: g.state}
@@ -128,8 +128,8 @@ func (j judge) inModule(f records.Frame) bool {
 // maxWaiting is how many places a deadlock names. They are part of its Identity.
 const maxWaiting = 100
 
-// stacks describes a failure by the places at which the goroutines of a dump are. It is named after the place of the
-// test's own goroutine, if the dump has that goroutine.
+// stacks describes a failure by the places at which the goroutines of a dump are. The failure is named after the place
+// of the test's own goroutine, if the dump has that goroutine.
 func (j judge) stacks(s Symptom, message, dump string) *explore.Failure {
 	f := &explore.Failure{}
 	s.name(f, "")
@@ -173,7 +173,7 @@ func (j judge) left() string {
 	return entry.Text
 }
 
-// leak is the failure of a test that passes, but leaves goroutines behind.
+// leak returns the failure of a test that passes, but leaves goroutines behind.
 func (j judge) leak() *explore.Failure {
 	goroutines := "a goroutine is"
 	if j.run.Left > 1 {
@@ -182,7 +182,7 @@ func (j judge) leak() *explore.Failure {
 	return j.stacks(Leak, "the test passes, but "+goroutines+" still there 10s later:", j.left())
 }
 
-// leftGoroutines is the failure, still without a message, of a test in which goleak has found goroutines.
+// leftGoroutines returns the failure of a test in which goleak has found goroutines. The caller adds the message.
 func (j judge) leftGoroutines() *explore.Failure {
 	return j.locate(Leak, framesOf(j.left(), stackFrame))
 }

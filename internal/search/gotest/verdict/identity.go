@@ -11,10 +11,10 @@ import (
 )
 
 // Identity says which failure a run has. Two failures of one version of the code are the same if their identities are
-// equal. The search, shrinking, replays, accepted.yaml, merges, the confirmation and verify all go by it.
+// equal. The search, shrinking, replays, accepted.yaml, merges, the confirmation and verify all use it.
 type Identity struct {
 	Key     string // the kind of the failure, and its line
-	Subtest string // without random numbers
+	Subtest string // the name of the subtest, without random numbers
 	Form    string // the words at the beginning of the message, without its values
 	Phrases string // the words of the whole message; see message.Vocabulary.Phrases
 	Waits   string // the sorted lines at which the goroutines of a deadlock or a leak wait, each once
@@ -43,8 +43,8 @@ func Same(p gotest.Package, a, b *explore.Failure) bool {
 	return a.Key == b.Key && IdentityOf(p, a) == IdentityOf(p, b)
 }
 
-// Unplaced returns the identity of a failure without what an edit can move. Its key has no positions, and it names
-// the functions in which goroutines wait.
+// Unplaced returns the identity of a failure without what an edit can move. Its key has no positions, and its Waits has
+// the functions in which goroutines wait instead of their lines.
 func Unplaced(p gotest.Package, f *explore.Failure) Identity {
 	id := IdentityOf(p, f)
 	if !f.Invariant {
@@ -65,8 +65,8 @@ func (id Identity) WithoutPhrases() Identity {
 	return id
 }
 
-// Agrees is equality for identities of which one may not know all of its subtest, because it comes from an older
-// failure file or from the output of plain go test.
+// Agrees is like equality, but allows one identity to have only a part of its subtest's name. That happens if it comes
+// from an older failure file, or from the output of plain go test.
 func (id Identity) Agrees(other Identity) bool {
 	isWithin := func(inner, outer string) bool { return outer == "" || strings.HasPrefix(inner, outer+"/") }
 	if isWithin(id.Subtest, other.Subtest) || isWithin(other.Subtest, id.Subtest) {
@@ -75,7 +75,7 @@ func (id Identity) Agrees(other Identity) bool {
 	return id == other
 }
 
-// The beginnings of what follows the message of a failure, if its run has a second failure.
+// If a run has a second failure, one of these prefixes introduces it after the message of the first.
 const (
 	laterFailure   = "\nthen: "
 	earlierFailure = "\nthe test has also failed at "
@@ -89,13 +89,14 @@ var (
 	longNumber   = regexp.MustCompile(`(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{8,}|\d{5,}`)
 )
 
-// hasOwnName reports whether a failure is one of an invariant, of cluster.Store or of ops.Check. The messages of these
-// failures list generated operations, which differ from run to run.
+// hasOwnName reports whether a failure comes from an invariant, from cluster.Store or from ops.Check. The messages of
+// these failures list generated operations, which differ from run to run.
 func hasOwnName(f *explore.Failure) bool {
 	return f.Invariant || storeKey.MatchString(f.Key) || repeatLine.MatchString(f.Message)
 }
 
-// ownMessage returns the message of a failure without the second failure of its run, and without the end of its node.
+// ownMessage returns the message of a failure without the added text about a second failure of its run, or about the
+// exit of its node.
 func ownMessage(f *explore.Failure) string {
 	text, _, _ := strings.Cut(f.Message, laterFailure)
 	text, _, _ = strings.Cut(text, earlierFailure)
@@ -109,14 +110,16 @@ func decidingText(f *explore.Failure) string {
 		return text[strings.LastIndexByte(text, '\n')+1:]
 	case s.crash():
 		return text
-	case s != "", f.Key == noEnd, f.Key == unknownKey, failedTest.MatchString(text): // stacks, or all of the output
+	// The message is only stacks, or the whole output.
+	case s != "", f.Key == noEnd, f.Key == unknownKey, failedTest.MatchString(text):
 		return ""
 	default:
 		return text
 	}
 }
 
-// waitsOf returns a part of each place that the message of a deadlock or a leak lists, sorted and without repetitions.
+// waitsOf applies the pattern part to each place that the message of a deadlock or a leak lists. It returns the
+// matches, sorted and without repetitions.
 func waitsOf(f *explore.Failure, part *regexp.Regexp) []string {
 	if s := symptomIn(f.Key); s != Deadlock && s != Leak {
 		return nil

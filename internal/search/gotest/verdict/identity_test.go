@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestFailuresDifferInAllButTheirValues(t *testing.T) {
+func TestFailureIdentityIgnoresOnlyValues(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "binary")
 	require.NoError(t, os.WriteFile(binary, []byte("\x00key %s is lostis refused\x00qzx\x00"), 0o600))
 	p := gotest.Package{Vocabulary: message.VocabularyOf(binary)}
@@ -90,7 +90,7 @@ func TestAStoredFailureFollowsItsLineAmongEqualLines(t *testing.T) {
 	})
 }
 
-func TestAStoredProgramCoversOnlyThoseWithItsOperations(t *testing.T) {
+func TestAStoredProgramCoversOnlyProgramsWithItsOperations(t *testing.T) {
 	fileOf := func(key, program string) explore.File {
 		found := "goroutine 1: Put()\nrepeat it: go test -run '^TestA$/^small$/" + program + "'\n"
 		return explore.File{Failure: explore.FileFailure{Key: key, Message: found}}
@@ -123,14 +123,15 @@ func TestAStoredFailureFollowsCommentsAndRenamedVariables(t *testing.T) {
 	}
 	for _, c := range []struct {
 		before, after string
-		now, released int // the line of the first statement, as a present and a released file find it
+		// The line of the first statement, as found from a file of this version and from one of a released version.
+		now, released int
 	}{
 		{`fail(t, "a//b", got)`, `;fail(t, "a//b", got) // see below`, 4, 4},
 		{`fail(t, got)`, `;;fail(t, /* the */ views)`, 5, 5},
 		{`is(t, a);is(t, b)`, `;is(t, c);is(t, b)`, 4, 3},
 		{`is(t, a);is(t, b)`, `;is(t, a) // why;is(t, b)`, 4, 4},
 		{`is(t, err);is(t, err)`, `;is(t, closeErr);is(t, err)`, 4, 3},
-		{`is(t, a);is(t, b)`, `;;is(t, b)`, 3, 5}, // Only a present file can tell a deletion from a new name.
+		{`is(t, a);is(t, b)`, `;;is(t, b)`, 3, 5}, // Only a file of this version can tell a deletion from a rename.
 		{`is(t, a)`, `;isNot(t, a)`, 3, 3},
 	} {
 		write(c.before)

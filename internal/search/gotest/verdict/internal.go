@@ -22,10 +22,12 @@ func (e *InternalError) Error() string {
 		e.Cause, e.At.Function, filepath.Base(e.At.File), e.At.Line)
 }
 
-// crashCauses begin the dumps of crashes that the running code has caused. Other signals arrive at any line.
+// crashCauses are the prefixes of the dumps of crashes that the running code has caused. Other signals may arrive at
+// any line.
 var crashCauses = []string{"panic: ", "fatal error: ", "SIGSEGV: "}
 
-// limitCause begins the crash by which the simulator ends a program that exceeds a limit, such as its memory.
+// limitCause is the prefix of the fatal error with which the simulator ends a program that exceeds a limit, such as its
+// memory limit.
 const limitCause = "fatal error: windtunnel: "
 
 // internalError returns nil unless the simulator has crashed in a process.
@@ -41,8 +43,8 @@ func (j judge) internalError(log records.Log) *InternalError {
 	return nil
 }
 
-// crashedStack returns the stack that has caused a crash, with the frames of the runtime. The dump omits these for a
-// panic.
+// crashedStack returns the stack that has caused a crash, with the frames of the runtime. The printed dump of a panic
+// omits those frames.
 func crashedStack(log records.Log) []records.Frame {
 	if entry, ok := log.First(records.Panic); ok {
 		for i, frame := range slices.Backward(entry.Stack) { // Inner calls have recovered the panic, and repeated it.

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
-// Package run checks panics and bad addresses on real processes.
+// The tests of package run check panics and bad addresses on real processes.
 func TestOnlyCrashesOfTheSimulatorAreInternal(t *testing.T) {
 	frame := func(function, file string) string { return function + "(0x1)\n\t" + file + ":7 +0x1\n" }
 	inRuntime := func(function, file string) string { return frame(function, "/go/src/runtime/"+file) }

@@ -36,8 +36,9 @@ func programForm(p gotest.Package, f *explore.Failure) string {
 // Operations has the sorted names of the operations that a failing program of ops.Check calls concurrently. They
 // tell apart the failures whose key has no line, such as two wrong results of one type.
 //
-// A generated program also has calls that its failure does not need, so failures are compared by inclusion: if Put
-// beside Get is a known failure, it explains a program that calls Put, Get and Len, but none that lacks Put or Get.
+// A generated program also has calls that its failure does not need, so failures are compared by inclusion: if a known
+// failure calls Put and Get concurrently, it explains a program that calls Put, Get and Len, but not a program that
+// lacks Put or Get.
 type Operations []string
 
 // OperationsOf returns the operations of a failure. They are empty unless ops.Check has found it.
@@ -46,7 +47,7 @@ func OperationsOf(f *explore.Failure) (names Operations) {
 	if line == nil || f.Invariant || position.MatchString(f.Key) {
 		return nil
 	}
-	p, _ := program.Parse(line[1]) // A text that is no program has no calls.
+	p, _ := program.Parse(line[1]) // A text that does not parse has no calls.
 	for _, call := range slices.Concat(p.Beside...) {
 		names = append(names, call.Operation)
 	}
@@ -54,7 +55,7 @@ func OperationsOf(f *explore.Failure) (names Operations) {
 	return slices.Compact(names)
 }
 
-// Include reports whether the operations have each of some others.
+// Include reports whether o has every operation in others.
 func (o Operations) Include(others Operations) bool {
 	return !slices.ContainsFunc(others, func(name string) bool { return !slices.Contains(o, name) })
 }

@@ -42,8 +42,8 @@ func dumpIn(text string) (dump string, ok bool) {
 // all other tests have ended.
 const LeftMarker = "windtunnel: goroutines after the test:\n"
 
-// Shows reports whether the run has a failure, as far as its output shows the Identity. simulated is the output of the
-// run in which the failure was found, or nil.
+// Shows reports whether the run has the failure cause, as far as its output shows the Identity. simulated is the output
+// of the run in which the failure was found, or nil.
 func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []byte) bool {
 	j, output := judge{pkg: p}, gotest.WithoutColors(r.Output)
 	// Real time and real random numbers may change what a message lists, so only its beginning is compared.
@@ -100,7 +100,8 @@ func (j judge) waitsAt(dump string, positions []string) bool {
 	})
 }
 
-// failsIn reports whether a subtest has failed in an output. A test that was stopped has not named its failures.
+// failsIn reports whether a subtest has failed in an output. A test that was stopped has not printed the names of its
+// failed subtests.
 func failsIn(output, subtest string) bool {
 	failed := matches(failedTest, output)
 	return subtest == "" || len(failed) == 0 ||

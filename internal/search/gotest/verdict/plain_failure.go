@@ -24,9 +24,9 @@ var (
 	checkCall = regexp.MustCompile(`\b(t|tb|tt|T\(\))\.(Error|Fatal)f?\(|\b(assert|require)`)
 )
 
-// Failure names the failure of a run that has not passed, with the key that the simulation gives to it if the output
-// shows that much. The run must have had -test.v and -test.fullpath. A run that -test.timeout has ended without
-// another failure has the symptom OutOfSteps.
+// Failure returns the failure of a run that has not passed. If the output has enough detail, the failure gets the same
+// key as in the simulation. The run must have had -test.v and -test.fullpath. A run that -test.timeout has ended
+// without another failure has the symptom OutOfSteps.
 func (r PlainRun) Failure(p gotest.Package) *explore.Failure {
 	j, output := judge{pkg: p}, gotest.WithoutColors(r.Output)
 	if found, ok := program.FirstFinding([]byte(output)); ok {
@@ -83,8 +83,9 @@ func lastSubtest(pattern *regexp.Regexp, output string) string {
 	return all[len(all)-1][1]
 }
 
-// printedCheck returns the message with which a test has failed, or nil. Errors and logs look the same, so the source
-// decides. If no line is certainly a check, it is the last message whose line is no call of Log.
+// printedCheck returns the message with which a test has failed, or nil. Errors and logs look the same, so it reads the
+// source lines that printed them. If no line is certainly a check, it takes the last message whose line is not a call
+// of Log.
 func (j judge) printedCheck(output string) (f *explore.Failure, isCertain bool) {
 	if at := ginkgoPlace.FindStringSubmatch(output); at != nil && j.pkg.Ginkgo {
 		return &explore.Failure{Key: j.pkg.Relative(at[1]), Message: ginkgoMessage(output)}, true
@@ -111,8 +112,8 @@ func (j judge) printedCheck(output string) (f *explore.Failure, isCertain bool) 
 	return f, isCertain
 }
 
-// IsPlain is Is for the PlainRun.Failure of a run with an output. The parts of the identity that plain go test does not
-// print are taken to agree.
+// IsPlain is like Is, for a failure from PlainRun.Failure and the output of that run. The parts of the identity that
+// plain go test does not print are assumed to agree.
 func (s Stored) IsPlain(f *explore.Failure, output string) bool {
 	now := *f
 	switch stored, symptom := SymptomOf(s.Failure), SymptomOf(f); {
@@ -135,8 +136,8 @@ func (s Stored) IsPlain(f *explore.Failure, output string) bool {
 	return s.Is(&now)
 }
 
-// isFirstRaceIn reports whether the first data race of an output is the stored race. Either access may name it, and a
-// released file may have the lines of both only in its message.
+// isFirstRaceIn reports whether the first data race of an output is the stored race. The key may name either access,
+// and a file of a released version may have the lines of both accesses only in its message.
 func (s Stored) isFirstRaceIn(output string) bool {
 	isReported := true
 	accesses := judge{pkg: s.pkg}.raceSides(output)

@@ -24,7 +24,7 @@ type TestFailure struct {
 	Output string   // the part of the output that shows the failure
 }
 
-// IsCertain reports whether the failure is a data race or a crash, for which a busy machine is no excuse.
+// IsCertain reports whether the failure is a data race or a crash, which a busy machine cannot explain.
 func (f TestFailure) IsCertain() bool {
 	return SymptomOf(f.Failure) == DataRace || f.IsCrash()
 }
@@ -32,14 +32,15 @@ func (f TestFailure) IsCertain() bool {
 // IsCrash reports whether the failure is a panic or a fatal error.
 func (f TestFailure) IsCrash() bool { return SymptomOf(f.Failure).crash() }
 
-// Is reports whether the failure is another one of the same code, as far as plain go test prints its identity.
+// Is reports whether f is the same failure as other, which comes from the same version of the code. It compares only
+// the parts of the identity that plain go test prints.
 func (f TestFailure) Is(p gotest.Package, other *explore.Failure) bool {
 	return Stored{Failure: other, OnlyFirstLines: true, pkg: p}.IsPlain(f.Failure, f.Output)
 }
 
 var (
 	// frameLine matches the lines by which -test.v announces a test, and reports its end. They follow whatever the test
-	// has printed without a newline. Lines of a process that a test has logged are indented.
+	// has printed without a newline. Such lines from a child process are indented if a test has logged them.
 	frameLine = regexp.MustCompile(
 		`^(\S.*?)??(=== RUN|=== CONT|=== NAME|--- PASS:|--- FAIL:|--- SKIP:) +((?:Test|Example|Fuzz)[\pL\pN_]*)`)
 	announcement = regexp.MustCompile(`(?m)^=== (RUN|PAUSE|CONT|NAME) .*\n`)
@@ -51,7 +52,7 @@ var (
 
 // transcript is the output of a package, divided by its top-level tests.
 type transcript struct {
-	parts  map[string]*strings.Builder // also for OutsideOfTests
+	parts  map[string]*strings.Builder // the output of each top-level test, and of OutsideOfTests
 	order  []string                    // the keys of parts
 	failed []string
 	last   string // the test that owns the last line

@@ -24,7 +24,7 @@ func reportsIn(entries []records.Entry) (reports []byte) {
 // playsPrograms reports whether the test has called ops.Check.
 func playsPrograms(log records.Log) bool { return log.Has(records.Program) }
 
-// programFailure returns the program that has failed, or nil. It replaces the failure of the process by the
+// programFailure returns the program that has failed, or nil. It overwrites f, the failure of the process, with the
 // program's failure.
 func (j judge) programFailure(f *explore.Failure) *program.Finding {
 	untilRace := j.log.Entries // the process continues after a data race

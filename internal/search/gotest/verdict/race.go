@@ -10,10 +10,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A simulated run names a data race after the access that has come second. The schedule decides which one that is, so
-// the functions of this file compare both.
+// A simulated run names a data race after the access that has come second. The schedule decides which access that is,
+// so the functions of this file compare both accesses.
 
-// raceSides returns the two accesses of the first report in a text, each as the failure that is named after it.
+// raceSides returns the two accesses of the first report in a text, each as a failure whose key names that access.
 func (j judge) raceSides(report string) (sides []*explore.Failure) {
 	for _, stack := range raceAccess.FindAllString(report+"\n", 2) {
 		sides = append(sides, j.locate(DataRace, slices.DeleteFunc(framesOf(stack, raceFrame), isWrapper)))
@@ -41,8 +41,8 @@ func (j judge) printedRace(report string) *explore.Failure {
 }
 
 // IsSwapped reports whether two failures are one data race with its accesses in opposite orders. first may come from a
-// failure file, whose message has the paths and the lines of another checkout. It is false for the programs
-// of ops.Check, whose other order may need other calls, and is often all that shows a further race.
+// failure file, whose message has the paths and the lines of another checkout. It is false for the programs of
+// ops.Check: there the opposite order may need other calls, and is often the only sign of a further race.
 func IsSwapped(p gotest.Package, first, second *explore.Failure) bool {
 	if SymptomOf(first) != DataRace || SymptomOf(second) != DataRace || repeatLine.MatchString(second.Message) {
 		return false

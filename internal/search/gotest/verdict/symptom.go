@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Symptom is how a run has failed: the value of explore.Failure.Kind. A failed check of the test has none.
+// Symptom is how a run has failed: the value of explore.Failure.Kind. It is empty for a failed check of the test.
 //
 // A key is a symptom, perhaps followed by " at FILE:LINE" or " in TEST". Failure files store keys, so the values must
 // not change.
@@ -101,7 +101,7 @@ func InTestCode(f *explore.Failure) bool {
 // IsWrongResult reports whether a failure is a failed check, a broken assertion or a broken invariant.
 func IsWrongResult(f *explore.Failure) bool { return SymptomOf(f) == "" && !f.Blocked }
 
-// AsLostSlot returns a failed check as the sign of a leak: a goroutine has kept a slot of a buffered channel.
+// AsLostSlot converts a failed check to a leak, for a run in which a goroutine has kept a slot of a buffered channel.
 func AsLostSlot(check *explore.Failure) *explore.Failure {
 	f := *check
 	LostSlot.name(&f, check.Key)

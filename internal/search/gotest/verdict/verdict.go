@@ -33,15 +33,15 @@ type Verdict struct {
 	formerKeys []string // see HadKey
 }
 
-// Details come with some failures. At most one of the first three is set.
+// Details are the extra facts that some failures have. At most one of Program, Store and EndedNode is set.
 type Details struct {
 	Program   *program.Finding      `json:"-"`                    // a program of package sim/ops has failed
 	Store     *control.StoreFailure `json:"store,omitempty"`      // cluster.Store has failed
 	EndedNode string                `json:"ended_node,omitempty"` // the node that has exited unexpectedly, or crashed
 	// Accesses has the two stacks of a data race in a Program, each beginning with its innermost call.
 	Accesses    [][]records.Frame   `json:"-"`
-	Stuck       []program.Goroutine `json:"-"` // what the hang or the leak of a Program has left
-	OutOfMemory bool                `json:"-"` // the process of a Program has crashed for that reason
+	Stuck       []program.Goroutine `json:"-"` // the goroutines that the hang or the leak of a Program has left
+	OutOfMemory bool                `json:"-"` // the process of a Program has crashed for lack of memory
 	// Waiters has the goroutines of a deadlock, or of a test that does not end, that have callers in the module.
 	Waiters []Waiter `json:"waiters,omitempty"`
 }
@@ -55,8 +55,8 @@ type Skip struct {
 // Rules say what counts as a failure of a test.
 type Rules struct {
 	Leaks bool // A goroutine that is left when the test has ended is a failure.
-	// Programs says that the test plays programs of package sim/ops. They leave goroutines behind, and Check reports
-	// those that are a fault of the type, so a complaint of goleak does not count.
+	// Programs says that the test runs programs of package sim/ops. They leave goroutines behind, and Check itself
+	// reports the goroutines that the type under test has leaked, so a complaint of goleak does not count.
 	Programs bool
 	// Timeout, unless it is 0, is the virtual time after which a test has failed, although it would pass later.
 	Timeout time.Duration
@@ -64,7 +64,7 @@ type Rules struct {
 	SkipsRace func(*explore.Failure) bool
 }
 
-// judge has what the verdict of one process follows from.
+// judge has the inputs from which the verdict of one process is decided.
 type judge struct {
 	pkg gotest.Package
 	run overlay.Result
@@ -153,12 +153,13 @@ func (j judge) describe(v *Verdict) {
 	if entry, ok := j.log.First(records.Store); ok && SymptomOf(v.Failure) == "" {
 		v.Store = &control.StoreFailure{}
 		_ = json.Unmarshal([]byte(entry.Text), v.Store) // Package sim/cluster has written valid JSON.
-		// All failures of a store are at one line, so the key needs the name, too.
+		// All failures of cluster.Store are at one line, so the key needs the failure's name, too.
 		v.Failure.Key += ": " + v.Store.Name()
 	}
 }
 
-// processFailure returns the failure of the test's own process, and the other keys that it may have had.
+// processFailure returns the failure of the test's own process, and the keys that released versions may have given to
+// it.
 func (j judge) processFailure() (f *explore.Failure, formerKeys []string) {
 	check, checkFailed := j.failedCheck()
 	end := j.end()

@@ -90,7 +90,7 @@ func TestFailuresOfStoresHaveDifferentKeys(t *testing.T) {
 	}
 }
 
-func TestTheEndOfANodeNamesTheNode(t *testing.T) {
+func TestFailureOfAnExitedNodeNamesTheNode(t *testing.T) {
 	for key, log := range map[string]records.Log{
 		"node a ends":                {},
 		"panic at queue/queue.go:31": {Dump: panicDump},

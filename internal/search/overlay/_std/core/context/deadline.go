@@ -14,7 +14,7 @@ func seededUsesTimer(timer unsafe.Pointer)
 const seededMaxDepth = 16
 
 // seededUsesDeadline tells the scheduler that the calling goroutine depends on the deadline of a context. It calls no
-// method of the program. It reads the timer without its lock, which would be a point: goroutines run one at a time.
+// method of the program. It takes no lock, which would be a scheduling point; goroutines run one at a time.
 //
 //go:norace
 func seededUsesDeadline(c Context) {

@@ -15,13 +15,13 @@ import (
 // last socket is closed, so that it is not taken for a port of another process.
 var memoryNetwork = struct {
 	sync.Mutex
-	port  int // the latest one that was given out, counted on beyond memoryLastPort
+	port  int // the latest port that was given out; it keeps counting beyond memoryLastPort
 	bound map[string][]*netFD
 }{port: memoryFirstPort, bound: map[string][]*netFD{}}
 
 const memoryLastPort = 65535
 
-// memoryNextPort returns a port for a socket that has asked for none. memoryNetwork is locked.
+// memoryNextPort returns a port for a socket that has asked for none. The caller locks memoryNetwork.
 func memoryNextPort() int {
 	memoryNetwork.port++
 	return memoryFirstPort + 1 + (memoryNetwork.port-memoryFirstPort-1)%(memoryLastPort-memoryFirstPort)
@@ -44,7 +44,7 @@ func memoryLocal(ip IP) bool {
 	return memoryIsWildcard(ip) || ip.IsLoopback() || memoryIsEthernet(ip)
 }
 
-// memoryLeavesToKernel reports whether an address is on loopback, in a run whose sockets there are real.
+// memoryLeavesToKernel reports whether an address is on loopback, in a run that uses real sockets for loopback.
 func memoryLeavesToKernel(ip IP) bool {
 	return (memoryIsWildcard(ip) || ip.IsLoopback()) && seededRealSockets()
 }
@@ -89,7 +89,7 @@ func (fd *netFD) memoryOnlyIPv6() bool {
 	return fd.memory.in.options.onlyIPv6 != 0 || fd.memory.in.boundToIPv6
 }
 
-// memoryCovers reports whether a socket is bound to an address, or to all of its family.
+// memoryCovers reports whether a socket is bound to an address, or to the wildcard of that address's family.
 func (fd *netFD) memoryCovers(ip IP) bool {
 	switch own := fd.memoryIP(); {
 	case !own.IsUnspecified():
@@ -100,7 +100,7 @@ func (fd *netFD) memoryCovers(ip IP) bool {
 	return !memoryIs6(ip) || seededFirstModel()
 }
 
-// memoryRank says how well a socket fits what is sent from one address to another: 0 if it does not receive it.
+// memoryRank says how well a socket matches a packet from one address to another. It is 0 if it does not match.
 func (fd *netFD) memoryRank(from memoryEnd, to IP) int {
 	switch {
 	case fd.memory.in.idle, !fd.memoryCovers(to), fd.raddr != nil && !memoryEndOf(fd.raddr).equal(from):
@@ -113,8 +113,8 @@ func (fd *netFD) memoryRank(from memoryEnd, to IP) int {
 	return 3
 }
 
-// memoryFind returns who receives what is sent to an address, or nil. The sender's port selects one of several sockets
-// that share it. memoryNetwork is locked.
+// memoryFind returns the socket that receives what is sent to an address, or nil. The sender's port selects one of
+// several sockets that share the address. memoryNetwork is locked.
 func memoryFind(protocol string, from, to memoryEnd) *netFD {
 	var found []*netFD
 	best := 1
@@ -162,7 +162,7 @@ func (fd *netFD) memoryBind(address memoryEnd) error {
 	return nil
 }
 
-// memoryCollides reports whether a socket cannot have the port that another one has.
+// memoryCollides reports whether a socket cannot share its port with another socket.
 func (fd *netFD) memoryCollides(other *netFD) bool {
 	a, b := fd.memory.getOptions(), other.memory.getOptions()
 	listens := other.sotype == syscall.SOCK_STREAM && !other.memory.in.idle
@@ -282,7 +282,7 @@ func newMemoryConnection(network string, family int, local, remote memoryEnd, in
 	return newMemoryFD(kind, network, local.addr(kind, family), remote.addr(kind, family), s)
 }
 
-// connect adds a connection to those that a listener accepts. It is reset if the listener has been closed meanwhile.
+// connect adds a connection to a listener's backlog. The connection is reset if the listener was closed meanwhile.
 func (s *memorySocket) connect(accepted *netFD) {
 	q := s.in
 	accepted.memory.setOptions(func(o *memoryOptions) { o.Timeouts = s.getOptions().Timeouts })

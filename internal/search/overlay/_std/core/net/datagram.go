@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	memoryMaxDatagrams = 1000 // that wait to be read; later ones are lost
+	memoryMaxDatagrams = 1000 // the most datagrams that wait to be read; later ones are lost
 	memoryMaxDatagram4 = 65507
 	memoryMaxDatagram6 = 65527
 
@@ -50,7 +50,7 @@ func (s *memorySocket) nextDatagram(flags int) (none memoryDatagram, err error) 
 	}
 }
 
-// memoryReceive reads a datagram into p, and its sender into from: a *syscall.SockaddrInet4 or 6. call names errors.
+// memoryReceive reads a datagram into p, and its sender into from (a SockaddrInet4 or 6). call is used in errors.
 func (fd *netFD) memoryReceive(call string, p, control []byte, from syscall.Sockaddr) (n, used, flags int, err error) {
 	datagram, err := fd.memory.nextDatagram(0)
 	if err != nil {
@@ -91,7 +91,7 @@ func (q *memoryQueue) refuse() {
 	q.changed.Broadcast()
 }
 
-// takeRefusal returns and clears the flag that refuse sets. It takes no lock, which would be another point.
+// takeRefusal returns and clears the flag that refuse sets. It avoids a lock, which is a scheduling point.
 //
 //go:norace
 func (q *memoryQueue) takeRefusal() (refused bool) {
@@ -99,7 +99,7 @@ func (q *memoryQueue) takeRefusal() (refused bool) {
 	return refused
 }
 
-// memorySendTo is memorySend for the methods of UDPConn. to may be nil, and call names errors.
+// memorySendTo is memorySend for the methods of UDPConn. to may be nil. call is the system call that errors name.
 func (fd *netFD) memorySendTo(call string, data, control []byte, to syscall.Sockaddr) (n, used int, err error) {
 	if n, err = fd.memorySend(data, control, memoryEndOf(to), 0); err != nil {
 		return 0, 0, wrapSyscallError(call, err)
@@ -107,7 +107,7 @@ func (fd *netFD) memorySendTo(call string, data, control []byte, to syscall.Sock
 	return n, len(control), nil
 }
 
-// memorySend sends a datagram to an address or, for the zero value, to the one that the socket is connected to. It is
+// memorySend sends a datagram to an address or, for the zero value, to the socket's connected peer. The datagram is
 // lost if nobody has that address.
 func (fd *netFD) memorySend(data, control []byte, to memoryEnd, flags int) (int, error) {
 	q := fd.memory.in
@@ -193,7 +193,7 @@ func (q *memoryQueue) deliver(datagram memoryDatagram) {
 	}
 }
 
-// memoryConnectDatagrams sets the peer of a UDP socket, and binds it if it is not yet. memoryNetwork is locked.
+// memoryConnectDatagrams sets the peer of a UDP socket, and binds the socket if needed. memoryNetwork is locked.
 func (fd *netFD) memoryConnectDatagrams(peer memoryEnd) error {
 	if fd.memory.key == "" {
 		if err := fd.memoryBind(memoryEnd{}); err != nil {
@@ -255,7 +255,7 @@ func (fd *netFD) memoryBindIfUnbound() error {
 	}
 	memoryNetwork.Lock()
 	defer memoryNetwork.Unlock()
-	if fd.memory.key != "" { // by another goroutine
+	if fd.memory.key != "" { // Another goroutine has bound it.
 		return nil
 	}
 	return fd.memoryBind(memoryEnd{})

@@ -13,7 +13,7 @@ type memoryEnd struct {
 	port int
 }
 
-// memoryEndOf returns the end of a *TCPAddr, a *UDPAddr or a syscall.Sockaddr, and the zero value for nil.
+// memoryEndOf converts a *TCPAddr, a *UDPAddr or a syscall.Sockaddr. It returns the zero value for nil.
 func memoryEndOf(address any) memoryEnd {
 	switch a := address.(type) {
 	case *TCPAddr:
@@ -38,7 +38,7 @@ func memoryEndOf(address any) memoryEnd {
 
 func (e memoryEnd) equal(other memoryEnd) bool { return e.port == other.port && e.ip.Equal(other.ip) }
 
-// in returns the address as a socket of a family has it.
+// in returns the address in the form that a socket of the given address family has.
 func (e memoryEnd) in(family int) memoryEnd {
 	switch {
 	case family == syscall.AF_INET && len(e.ip) == 0:
@@ -53,7 +53,7 @@ func (e memoryEnd) in(family int) memoryEnd {
 	return e
 }
 
-// addr returns the address as a socket of a type and a family has it.
+// addr returns the address as the Addr of a socket with the given type and address family.
 func (e memoryEnd) addr(kind, family int) Addr {
 	e = e.in(family)
 	if kind == syscall.SOCK_DGRAM {

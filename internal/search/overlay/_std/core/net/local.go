@@ -28,7 +28,7 @@ func localServers() []shm.LocalServer {
 	return nil
 }
 
-// localServerAt returns the server at an address of this machine, or at the address of its own node, or nil.
+// localServerAt returns the server at an address, which is on this machine or on the server's own node, or nil.
 func localServerAt(to memoryEnd) *shm.LocalServer {
 	servers := localServers()
 	for i := range servers {

@@ -1,5 +1,5 @@
 // Added to package net by windtunnel: connections and datagrams between the nodes of a cluster. Each node is a process;
-// the one that started them carries frames from node to node.
+// the host, which started them, carries frames from node to node.
 
 package net
 
@@ -14,7 +14,7 @@ import (
 	_ "unsafe"
 )
 
-// nodeDialTime is how long a connection is tried, as by Linux, if the other machine is off.
+// nodeDialTime is how long a dial waits if the other machine is off, as on Linux.
 const nodeDialTime = 127 * time.Second
 
 //go:linkname seededSend runtime.seededSend
@@ -35,14 +35,14 @@ func seededPid() int
 //go:linkname seededDeliver runtime.seededDeliver
 var seededDeliver func(f *shm.Frame, data []byte)
 
-// nodeConnection is this node's side of a connection to another one.
+// nodeConnection is this node's side of a connection to another node.
 type nodeConnection struct {
 	id, peer uint64
 	in, out  *memoryQueue
-	answer   chan uint64 // the kind of frame that answers the dial
+	answer   chan uint64 // the kind of frame that replies to the dial
 
-	resumed chan struct{}        // for which the next reader waits, or nil; in.mu guards it
-	stacks  map[nodeStack][]byte // the texts of its writers' stacks; nil: the host does not want them
+	resumed chan struct{}        // the next reader waits for it; may be nil; in.mu guards it
+	stacks  map[nodeStack][]byte // the texts of the writers' stacks; nil if the host wants none
 }
 
 // nodeConnections has the connections to other nodes that are not closed, by their number.
@@ -62,7 +62,7 @@ func nodeIP(address uint64) IP {
 	return IPv4(byte(address>>24), byte(address>>16), byte(address>>8), byte(address))
 }
 
-// nodeAddress returns the number of an address in the network of the nodes, and 0 for other ones.
+// nodeAddress returns an address in the network of the nodes as a number, and 0 for any other address.
 func nodeAddress(ip IP) uint64 {
 	if b := ip.To4(); seededAddress() != 0 && b != nil && b[0] == 10 {
 		return uint64(b[0])<<24 | uint64(b[1])<<16 | uint64(b[2])<<8 | uint64(b[3])
@@ -73,7 +73,7 @@ func nodeAddress(ip IP) uint64 {
 // nodeIsOther reports whether an address belongs to another node.
 func nodeIsOther(ip IP) bool { return nodeAddress(ip) != 0 && !memoryIsEthernet(ip) }
 
-// nodeResolves reports whether a node can have a name.
+// nodeResolves reports whether name is a possible name of a node.
 func nodeResolves(name string) bool {
 	name = stringslite.TrimSuffix(name, ".")
 	if seededAddress() == 0 || memoryIsLocalhost(name) || !shm.IsNodeName(name) && name != shm.HostName {
@@ -83,7 +83,7 @@ func nodeResolves(name string) bool {
 	return true
 }
 
-// nodeLookup returns the addresses of such a name. The node's own name and the host need no name server.
+// nodeLookup returns the addresses for a node's name. The node's own name and the host need no name server.
 func nodeLookup(ctx context.Context, host string) (found []IPAddr, err error) {
 	name, names := stringslite.TrimSuffix(host, "."), &seededNodeMemory().Names
 	switch {
@@ -211,7 +211,7 @@ func nodeDeliver(f *shm.Frame, data []byte) {
 	c := nodeConnections.all[f.Conn]
 	nodeConnections.Unlock()
 	if c == nil {
-		if f.Kind == shm.FrameData || f.Kind == shm.FrameAccepted { // closed here, or of an earlier life of this node
+		if f.Kind == shm.FrameData || f.Kind == shm.FrameAccepted { // closed here, or from before this node's restart
 			seededSend(&shm.Frame{Kind: shm.FrameReset, Conn: f.Conn, Peer: f.Peer}, nil)
 		}
 		return
@@ -278,7 +278,7 @@ func nodeEnds(f *shm.Frame) (from, to memoryEnd) {
 	return memoryEnd{nodeIP(f.Peer), int(f.From)}, memoryEnd{nodeIP(uint64(seededAddress())), int(f.Port)}
 }
 
-// nodeAccept answers another node that dials.
+// nodeAccept replies to the dial of another node.
 func nodeAccept(f *shm.Frame) {
 	client, server := nodeEnds(f)
 	client.port &^= shm.ReachesLoopback

@@ -17,7 +17,7 @@ import (
 type memoryOptions struct {
 	shm.Timeouts
 	reusePort, reuseAddress, onlyIPv6 int64
-	packetInfo4, packetInfo6, segment int64 // of a UDP socket
+	packetInfo4, packetInfo6, segment int64 // options of a UDP socket
 }
 
 // memoryMaxBuffer is the largest buffer that Linux allows by default.

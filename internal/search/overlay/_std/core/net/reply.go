@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: what the host of a cluster asks about single requests and replies.
+// Added to package net by windtunnel: how the host of a cluster pauses readers, and learns the stacks of writers.
 
 package net
 

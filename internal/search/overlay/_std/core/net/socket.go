@@ -46,20 +46,20 @@ const (
 type memorySocket struct {
 	in  *memoryQueue
 	out *memoryQueue // the peer's in; nil unless it is a connection
-	key string       // in memoryNetwork; empty for a connection
+	key string       // the key in memoryNetwork; empty for a connection
 
-	peer   *memorySocket // to which a unixgram socket is connected
+	peer   *memorySocket // the socket to which a unixgram socket is connected
 	unix   bool
 	closed bool
-	abort  bool        // SetLinger(0): the peer is not to get an orderly end
-	real   *memoryReal // for system calls of the program; nil until there is one
+	abort  bool        // SetLinger(0): Close resets the connection
+	real   *memoryReal // a real socket for the program's system calls; nil until one is needed
 
 	readDeadline memoryDeadline // in.mu guards it
-	sendDeadline time.Time      // of a datagram socket
+	sendDeadline time.Time      // the write deadline of a datagram socket
 }
 
 // isClosed reports whether Close has begun. From then on every call fails, as with a real socket, though Close has
-// several points. It takes no lock, which would be another point: only one goroutine runs at a time.
+// several scheduling points. It takes no lock, which would be another point. Only one goroutine runs at a time.
 //
 //go:norace
 func (s *memorySocket) isClosed() bool { return s.closed }
@@ -79,20 +79,20 @@ type memoryQueue struct {
 	writerClosed   bool
 	reset          bool // the reader has not yet been notified that the writer has ended the connection by an error
 	readerClosed   bool
-	readerShut     bool // by CloseRead: it reads what arrives, and does not wait for more
+	readerShut     bool // set by CloseRead: the reader gets what has arrived, and does not wait for more
 	writing        bool // a write has begun and is not finished: see memoryTurn
 	waitingWriters int
 	copies         int             // further sockets that read from this queue: see memoryCopy
-	options        memoryOptions   // of the sockets that read
+	options        memoryOptions   // the options of the sockets that read from this queue
 	idle           bool            // a TCP socket does not listen yet; memoryNetwork guards it
-	boundToIPv6    bool            // to a specific IPv6 address, which rules out IPv4
-	arrivals       int             // of datagrams and refusals so far
-	buffers        [2]int          // of the writer and the reader, in bytes, if they are set
+	boundToIPv6    bool            // bound to a specific IPv6 address, which rules out IPv4
+	arrivals       int             // the number of datagrams and refusals so far
+	buffers        [2]int          // the buffer sizes of the writer and the reader, in bytes, if they are set
 	answered       bool            // the writer was notified that the reader is closed
-	timedOut       bool            // the error does not come from a reset
+	timedOut       bool            // the connection has ended by a timeout, not by a reset
 	refused        bool            // a datagram had no receiver
-	node           *nodeConnection // of a connection to another node; nil for others
-	sent           int             // bytes that the other node has not read, as far as it has said
+	node           *nodeConnection // set only for a connection to another node
+	sent           int             // bytes sent that the other node has not yet reported as read
 	taken          int             // bytes read here and not yet reported to the other node
 	writeDeadline  memoryDeadline
 }

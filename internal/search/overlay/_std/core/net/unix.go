@@ -136,8 +136,8 @@ func memoryDialUnix(ctx context.Context, network string, local, remote *UnixAddr
 	return fd, nil, true
 }
 
-// memorySendUnix sends a datagram to an address, or to the one that the socket is connected to. On a connection it
-// writes.
+// memorySendUnix sends a datagram to an address, or to the socket's connected peer. On a stream connection, it writes
+// the data like Write.
 func (fd *netFD) memorySendUnix(data []byte, to *UnixAddr) (int, error) {
 	if fd.memory.out != nil {
 		return fd.memoryWrite(data)
@@ -154,7 +154,7 @@ func (fd *netFD) memorySendUnix(data []byte, to *UnixAddr) (int, error) {
 	return len(data), nil
 }
 
-// unixReceiver returns the socket with an address or, for nil, the one that this one is connected to.
+// unixReceiver returns the socket with an address or, for nil, the connected peer of s.
 //
 //go:norace
 func (s *memorySocket) unixReceiver(to *UnixAddr) (*memorySocket, error) {
@@ -166,7 +166,7 @@ func (s *memorySocket) unixReceiver(to *UnixAddr) (*memorySocket, error) {
 		s.peer = nil
 		return nil, syscall.ECONNREFUSED
 	default:
-		memoryNetwork.Lock() // keep this lock: it is a point, and failure files identify points by number
+		memoryNetwork.Lock() // keep this lock: it is a scheduling point, and failure files number the points
 		defer memoryNetwork.Unlock()
 		return peer, nil
 	}
@@ -180,7 +180,7 @@ func (s *memorySocket) unixReceiver(to *UnixAddr) (*memorySocket, error) {
 	return receiver.memory, nil
 }
 
-// memoryReceiveUnix takes a datagram. On a connection it reads.
+// memoryReceiveUnix takes a datagram. On a stream connection, it reads like Read.
 func (fd *netFD) memoryReceiveUnix(p []byte) (int, *UnixAddr, error) {
 	if fd.memory.out != nil {
 		n, err := fd.memory.read(p)
@@ -194,7 +194,7 @@ func (fd *netFD) memoryReceiveUnix(p []byte) (int, *UnixAddr, error) {
 	return n, nil, err
 }
 
-// memoryNoDescriptors is the error for descriptors that are sent to another process.
+// memoryNoDescriptors returns the error for an attempt to send file descriptors to another process.
 func memoryNoDescriptors() error {
 	memoryLacks("sending a file descriptor over a unix socket")
 	return os.NewSyscallError("sendmsg", syscall.EOPNOTSUPP)

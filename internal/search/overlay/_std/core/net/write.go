@@ -10,7 +10,7 @@ import (
 )
 
 // memorySent is called when data was sent. A real goroutine is likelier to be preempted in a system call than at a
-// lock, so a send ends with several points.
+// lock, so a send ends with several scheduling points.
 func memorySent() {
 	for range memorySentPoints {
 		seededPoint()
@@ -27,7 +27,7 @@ type memoryTurn struct {
 func (fd *netFD) memoryWrite(p []byte) (int, error) { return fd.memoryWritePart(p, &memoryTurn{}) }
 
 func (fd *netFD) memoryWriteBuffers(v *Buffers) (n int64, err error) {
-	if fd.memory.out == nil && len(*v) > 1 { // they are one datagram
+	if fd.memory.out == nil && len(*v) > 1 { // The buffers form one datagram.
 		var all []byte
 		for _, part := range *v {
 			all = append(all, part...)
@@ -149,7 +149,7 @@ func (s *memorySocket) writeInTurn(p []byte, turn *memoryTurn) (n int, err error
 	}
 }
 
-// provokesReset reports whether data that is written now resets the connection, and notes that: the peer is closed, or
+// provokesReset reports whether a write now resets the connection, and records that. It does if the peer is closed, or
 // is on this machine and has called CloseRead and CloseWrite. As on Linux, that write succeeds. Only s.out is locked.
 //
 //go:norace

@@ -20,7 +20,7 @@ func seededFileSet(stamp int64)
 //go:linkname seededFileTime runtime.seededFileTime
 func seededFileTime(device, inode uint64, stamp int64) int64
 
-// seededFile is a regular file that is open. It is empty for other files, and in a program that runs as usual.
+// seededFile identifies an open regular file. It is zero for other files, and outside of a simulated run.
 type seededFile struct{ device, inode uint64 }
 
 // write is called before the file is changed.

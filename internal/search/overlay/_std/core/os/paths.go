@@ -1,5 +1,5 @@
-// Added to package os by windtunnel: operations on files are points, and folders list their entries by name. Without
-// the feature, nothing here allocates, so that older failure files keep their addresses.
+// Added to package os by windtunnel: operations on files are scheduling points, and folders list their entries by name.
+// If that feature is off, nothing here allocates, so that older failure files replay with the same addresses.
 
 package os
 
@@ -69,7 +69,7 @@ func seededJoin(folder, name string) string {
 	return joinPath(folder, name)
 }
 
-// seededHandle belongs to a file or a folder that a test has opened.
+// seededHandle is the state of a file or a folder that a test has opened.
 type seededHandle struct {
 	hasPoints bool
 	closing   shm.Access
@@ -79,7 +79,7 @@ type seededHandle struct {
 }
 
 // seededBegin is called when a file has been opened. A file that is only read has no further points, unless it is
-// temporary: the files of the machine differ in their sizes, and those of the module seldom change.
+// temporary: the sizes of system files differ between machines, and the module's files seldom change.
 func (f *File) seededBegin(flag int) {
 	if !seededHasFilePoints() {
 		return
@@ -127,8 +127,8 @@ type seededEntry struct {
 	info  FileInfo
 }
 
-// seededReaddir is readdir in the order of names. File systems have orders of their own, on which the points of a
-// goroutine that handles the entries would depend.
+// seededReaddir is readdir in the order of names. Each file system has its own order, which would otherwise change the
+// points of a goroutine that handles the entries.
 func (f *File) seededReaddir(n int, mode readdirMode) (names []string, entries []DirEntry, infos []FileInfo, _ error) {
 	if f.file != nil && f.seededHandle == nil && seededIsAboveCopy(f.name, ".") {
 		f.seededHandle = new(seededHandle)
@@ -194,7 +194,7 @@ func (f *File) seededAllEntries(mode readdirMode) (all []seededEntry, _ error) {
 	for _, info := range infos {
 		all = append(all, seededEntry{name: info.Name(), info: info})
 	}
-	if seededIsAboveCopy(f.name, ".") { // A walk must enter the folders for which the links stand in.
+	if seededIsAboveCopy(f.name, ".") { // Above a private copy, links replace folders; a walk must enter them.
 		for i, e := range all {
 			if info, err := statNolog(joinPath(f.name, e.name)); err == nil {
 				all[i] = seededEntry{name: e.name, info: info}

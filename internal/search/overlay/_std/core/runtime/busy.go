@@ -11,8 +11,8 @@ import (
 // new range of addresses.
 const seededMaxCollections = 4
 
-// seededCountsAllocations is set once the program has read its memory statistics, as testing.AllocsPerRun does. It
-// would count what seededCollect allocates.
+// seededCountsAllocations is set once the program has read its memory statistics, as testing.AllocsPerRun does. The
+// program would then also count what seededCollect allocates.
 var seededCountsAllocations bool
 
 // seededClockPoint is called before the program reads the clock, also to set a timer. The simulated sockets

@@ -1,6 +1,6 @@
-// Added to package runtime by windtunnel: the guard of files, for systems whose kernel does not enforce the zones. It
-// ends a process before that changes a closed path, and lists what it changes in a copy. See package writes. The file
-// changes.go of each system asks the kernel which files a call reaches.
+// Added to package runtime by windtunnel: the guard of files, for systems whose kernel cannot limit writes. It ends a
+// process that is about to change a protected path, and lists the changes in a private copy. See package writes. The
+// file changes.go of each system asks the kernel which files a call reaches.
 //
 // Nothing here allocates, or is a point of the schedule. It runs on the system stack and may have no P, so it stores no
 // pointer outside of that stack.
@@ -18,7 +18,7 @@ const seededUnresolved = "a file whose path the system does not tell"
 
 var seededGuardState struct {
 	mu        mutex   // guards the fields, and the buffers in changes.go of each system
-	listed    uintptr // the bytes of the entries for changed paths
+	listed    uintptr // the total size of the entries for changed paths, in bytes
 	temporary [shm.MaxPath]byte
 }
 
@@ -28,7 +28,7 @@ func seededGuardsFiles() bool {
 	return seededHasView() && (!seeded.on || seeded.run.Flags&shm.FlagGuardsFiles != 0)
 }
 
-// seededZoneOf returns the zone of a path that the kernel has reported.
+// seededZoneOf returns the zone of a path that the kernel has reported, which says whether the run may change it.
 func seededZoneOf(path string) shm.Zone {
 	inZones := path
 	if stringslite.HasPrefix(path, "//") { // In the zones, a network path of Windows begins with one slash.
@@ -41,7 +41,7 @@ func seededZoneOf(path string) shm.Zone {
 	return zone
 }
 
-// seededListChange is called before an open path is changed.
+// seededListChange is called before the program changes a path that it is allowed to change.
 func seededListChange(path string) {
 	if seededZoneOf(path) != shm.ZoneCopy {
 		return
@@ -54,8 +54,8 @@ func seededListChange(path string) {
 	}
 }
 
-// seededRefuse ends the process instead of a change. path is empty before something whose changes the guard cannot see.
-// cgocall calls it, below which Go 1.28 prohibits write barriers, such as those in the panic of unsafe.String.
+// seededRefuse ends the process to prevent a change. path is empty for a call whose changes the guard cannot see. It is
+// called below cgocall, where Go 1.28 prohibits write barriers, such as those in the panic of unsafe.String.
 //
 //go:linkname seededRefuse
 func seededRefuse(path string) {

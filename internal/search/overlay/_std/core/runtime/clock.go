@@ -61,12 +61,12 @@ func seededNow(b *synctestBubble) (sec int64, nsec int32, mono int64) {
 	}
 	wall := seededWallTime(b, getg().m.curg)
 	if (seededNode != nil || seeded.run.Flags&shm.FlagMonotonic != 0) && !seededIsNested(b, getg().m.curg) {
-		mono = b.now // the wall clock of a node may be wrong, this one is not
+		mono = b.now // the wall clock of a node may be wrong, but its monotonic clock is not
 	}
 	return wall / 1e9, int32(wall % 1e9), mono
 }
 
-// seededOnlyMeasures reports whether a function is among those that read the clock in every test, for durations.
+// seededOnlyMeasures reports whether a function reads the clock in every test, and only to measure durations.
 func seededOnlyMeasures(function string) bool {
 	return stringslite.HasPrefix(function, "testing.") || stringslite.HasPrefix(function, "crypto/internal/")
 }

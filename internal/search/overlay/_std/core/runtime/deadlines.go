@@ -2,8 +2,8 @@
 //
 // A timer concerns the goroutines that set it, select on it or consult its context, and their descendants. The tables
 // here hold numbers instead of pointers, so they keep nothing alive, and they leave the sizes of goroutines and timers
-// as they are, on which the program's addresses depend. An entry replaces an older one with the same index; that only
-// loses an opportunity for a delay.
+// as they are, on which the program's addresses depend. An entry replaces an earlier entry with the same index; that
+// only loses an opportunity for a delay.
 
 package runtime
 
@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	seededMinDeadline  = shm.MinStallTime << (shm.Stalls - 1) // ns; stalls outlast earlier timers
+	seededMinDeadline  = shm.MinStallTime << (shm.Stalls - 1) // ns; stalls cover shorter timers
 	seededMaxDeadline  = 600e9                                // ns; later timers stand for "never"
-	seededMaxAncestors = 3                                    // The timers of these ancestors concern a goroutine.
+	seededMaxAncestors = 3                                    // The timers of this many ancestors concern a goroutine.
 )
 
 // seededDeadline is a timer that fires once. The zero value stands for none.
@@ -30,7 +30,7 @@ type seededTimerUser struct {
 	timers            [4]uint32
 }
 
-// seededDeadlines is the state of these delays. Both tables are indexed by numbers, which are odd hashes.
+// seededDeadlines is the state of these delays. Its tables are indexed by the IDs of timers and of goroutines.
 var seededDeadlines struct {
 	timers [1024]seededDeadline
 	users  [2048]seededTimerUser

@@ -21,7 +21,7 @@ func seededTake(gp *g, b *synctestBubble, point uint32, kind uint64) {
 	taken.fill(gp, b, point, kind, sys.GetCallerPC(), sys.GetCallerSP())
 }
 
-// fill records a point. pc and sp belong to the operation that called seededPoint, or of a function below it.
+// fill records a point. pc and sp belong to the operation that called seededPoint, or to a function below it.
 func (t *seededTaken) fill(gp *g, b *synctestBubble, point uint32, kind uint64, pc, sp uintptr) {
 	t.Delay = shm.Delay{Goroutine: uint64(gp.seeded.id), Point: uint64(point), Kind: kind}
 	t.At = uint64(b.now - b.seeded.began)
@@ -49,7 +49,7 @@ func (t *seededTaken) describe(gp *g, point uint32, pc, sp uintptr) {
 	t.writeStack(pcs[:n], "runtime.")
 }
 
-// writeStack writes the functions of a stack whose names do not begin as one of those that are hidden.
+// writeStack writes the functions of a stack, except those whose names begin with a prefix in hidden.
 func (t *seededTaken) writeStack(pcs []uintptr, hidden ...string) {
 	for _, pc := range pcs {
 		f := findfunc(pc - 1)

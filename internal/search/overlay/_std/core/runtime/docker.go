@@ -1,7 +1,7 @@
 // Added to package runtime by windtunnel: tests that use Docker.
 //
-// With a simulated Docker, its client libraries have no points. They are not under test, and synchronise so often that
-// they would get most delays and fill the reports.
+// With a simulated Docker, its client libraries have no scheduling points. They are not under test, and synchronise so
+// often that they would get most delays and fill the reports.
 
 package runtime
 
@@ -30,7 +30,7 @@ var seededClientCodes [1 << 12]struct {
 	isClient bool
 }
 
-// seededClientOperations counts what would have been points.
+// seededClientOperations counts the operations of Docker clients that would otherwise have been points.
 var seededClientOperations uint64
 
 func seededHasDocker() bool { return seededNode != nil && seededNode.Local.Docker != 0 }
@@ -65,7 +65,7 @@ func seededCallsClient(gp *g, frame uintptr) bool {
 	return false
 }
 
-// seededSkipsPoint reports whether an operation of the running goroutine is no point, because a client performs it.
+// seededSkipsPoint reports whether the running goroutine's operation is not a point, because a client performs it.
 //
 //go:noinline
 func seededSkipsPoint(gp *g) bool {
@@ -82,8 +82,8 @@ func seededSkipsPoint(gp *g) bool {
 	return true
 }
 
-// seededServesClient reports whether a new goroutine works only for a client. Others that are started during a call of
-// a client, such as the goroutine of a connection pool which a retried function opens, later work for the test.
+// seededServesClient reports whether a new goroutine works only for a client. Other goroutines that start during a
+// client's call later work for the test, such as the goroutine of a connection pool that a callback opens.
 func seededServesClient(gp, starter *g) bool {
 	if !seededHasDocker() {
 		return false
@@ -121,7 +121,7 @@ func seededSeeksSocket(path string) {
 	}
 }
 
-// seededRefusesDockerCommand is called before a program is started. A command of Docker cannot reach the simulated one.
+// seededRefusesDockerCommand is called before a program is started. Docker's CLI cannot reach the simulated Docker.
 //
 //go:linkname seededRefusesDockerCommand
 func seededRefusesDockerCommand(program string) bool {

@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: when files were changed, in the time of the program. The times in the file
-// system are real ones.
+// Added to package runtime by windtunnel: when files were changed, in the program's virtual time. The file system
+// itself has real times.
 
 package runtime
 
@@ -17,12 +17,12 @@ const (
 // seededFile is a file that the program has changed, or seen.
 type seededFile struct {
 	device, inode uint64
-	changed       int64 // when, in virtual time
-	stamp         int64 // what the file system says of that; 0: not read yet
+	changed       int64 // the time of the change, in virtual time
+	stamp         int64 // the file system's time for that change; 0: not read yet
 }
 
-// seededChanges is a hash table of files by device and inode, in which a collision replaces the older entry. Times that
-// the program has set explicitly are stored here too, under the fake device seededSet.
+// seededChanges is a hash table of files by device and inode, in which a collision replaces the earlier entry. Times
+// that the program has set explicitly are stored here too, under the fake device seededSet.
 var seededChanges [seededFiles]seededFile
 
 const seededSet = 1<<64 - 1
@@ -55,7 +55,7 @@ func seededFileSet(stamp int64) {
 //
 //go:linkname seededFileTime
 func seededFileTime(device, inode uint64, stamp int64) int64 {
-	if !seeded.on || seeded.bubble == nil || seededOwnsDisk() { // a disk of its own has the program's times
+	if !seeded.on || seeded.bubble == nil || seededOwnsDisk() { // a simulated disk already has virtual times
 		return stamp
 	}
 	if seeded.run.Started == 0 {

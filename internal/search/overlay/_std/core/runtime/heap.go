@@ -13,7 +13,7 @@ const (
 	seededRaceRegion = 1 << 31   // the same with the race detector, which allows few addresses
 )
 
-// seededHoldsGC reports whether no collection may begin now. Its moments must follow from the seed.
+// seededHoldsGC reports whether no collection may begin now. The times of collections must follow from the seed.
 func seededHoldsGC() bool { return seeded.on && seeded.bubble != nil && seeded.collecting == nil }
 
 // seededRefusesGC reports whether the trigger of a collection is ignored. What seededCollect allocates must not start
@@ -50,9 +50,9 @@ func seededCollect() {
 	gp.stackguard0 = gp.stack.lo + stackGuard
 }
 
-// seededGC replaces runtime.GC, during which Go lets other goroutines run. With shm.FlagBlockingGC it does so too, and
-// first lets delayed finalizers run. Collections take no virtual time, so a finalizer could otherwise stay delayed
-// through any number of them.
+// seededGC replaces runtime.GC, during which Go lets other goroutines run. With shm.FlagBlockingGC, seededGC also does,
+// and first lets delayed finalizers run. Collections take no virtual time, so a finalizer could otherwise stay delayed
+// through any number of collections.
 func seededGC() {
 	const maxTurns = 100 // A finalizer may spin.
 	gp := getg()

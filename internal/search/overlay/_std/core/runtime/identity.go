@@ -8,18 +8,18 @@ import _ "unsafe"
 type seededG struct {
 	id     uint32 // see seededIdentify
 	parent uint32 // the id of the goroutine that has started it, or 0
-	// These are counted from the beginning of the test.
+	// These count from the beginning of the test.
 	children uint32
 	timers   uint32
 	points   uint32
 	draws    uint32
 
-	given    uint32 // the position in givenDelays of its next one
+	given    uint32 // the position in givenDelays of the goroutine's next delay
 	rank     uint32 // if not 0, it runs only while no goroutine with a lower rank can
-	exempt   bool   // never delayed, and its points are no events; also those that it starts
+	exempt   bool   // never delayed, and its points are not recorded; its children inherit this
 	runner   bool   // it starts the tests, and is never delayed
-	included bool   // no longer exempt: a function of the test runs, which package reflect has called
-	nested   bool   // see seededNested; also those that it starts
+	included bool   // not exempt any more, because package reflect has called a function of the test
+	nested   bool   // see seededNested; its children inherit this
 	inClient bool   // its latest operation was within a call of a Docker client
 	ofClient bool   // see seededServesClient
 	unlocks  bool   // it is in seededUnlocked

@@ -7,7 +7,7 @@ import (
 	_ "unsafe"
 )
 
-// seededLocal returns nil in any other process.
+// seededLocal returns the simulated servers on localhost, or nil if the process has none.
 //
 //go:linkname seededLocal
 func seededLocal() *shm.Local {

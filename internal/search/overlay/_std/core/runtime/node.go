@@ -1,8 +1,8 @@
 // Added to package runtime by windtunnel: this process is a node of a simulated cluster. The process that started it,
 // the host, lets it run until a moment of virtual time, and carries what nodes send to each other.
 //
-// A node cannot hear from another one sooner than the latency between them, so it runs alone until then. One goroutine
-// sleeps until that moment, notifies the host, and waits for what comes next. Nothing else runs meanwhile.
+// No message arrives sooner than the network's latency, so a node runs alone for such a window (conservative
+// lookahead). One goroutine sleeps until its end, notifies the host, and waits. Nothing else runs meanwhile.
 
 package runtime
 
@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	seededNodePolls = 1e6   // ns between two looks at what runs in real time
-	seededNodeWatch = 100e3 // µs between two looks of the monitor thread
+	seededNodePolls = 1e6   // ns between two checks of work that runs in real time
+	seededNodeWatch = 100e3 // µs between two checks by the monitor thread
 
 	seededNodeProcessors = 2
 )
 
-var seededNode *shm.Node // nil: this process is no node
+var seededNode *shm.Node // nil if this process is not a node
 
 // seededDeliver receives frames from other nodes. Package net sets it.
 //
@@ -61,14 +61,14 @@ func seededTagged(id uint32) uint32 {
 	return id&(1<<24-1) | uint32(seededNode.Tag)<<24
 }
 
-// seededServe makes the node run in windows.
+// seededServe makes the node run in the windows of virtual time that the host grants.
 func seededServe() {
 	node, gp := seededNode, getg()
 	gp.seeded.exempt = true
 	for {
 		seededSleepUntil(node.Until)
 		if !seededExchange(gp.bubble) {
-			return // so the bubble finds that all goroutines wait for ever
+			return // the bubble then finds that all goroutines wait for ever
 		}
 		for at := uint64(0); at < node.Received; {
 			frame := (*shm.Frame)(unsafe.Pointer(&node.Inbox[at]))
@@ -94,7 +94,7 @@ func seededSleepUntil(t uint64) {
 	}
 }
 
-// seededExchange notifies the host that the node has run until the end of its window, and waits for the next one. It
+// seededExchange notifies the host that the node has run until the end of its window, and waits for the next window. It
 // returns false if there is none.
 func seededExchange(b *synctestBubble) bool {
 	node := seededNode
@@ -111,7 +111,7 @@ func seededExchange(b *synctestBubble) bool {
 	return node.Stuck == 0
 }
 
-// seededNext returns when something happens in this process if nobody sends anything.
+// seededNext returns the time of the next event in this process, assuming that no frame arrives.
 func seededNext(b *synctestBubble) uint64 {
 	if !b.seeded.runnable.empty() {
 		return uint64(b.now)
@@ -146,7 +146,7 @@ func seededSend(frame *shm.Frame, data []byte) {
 	node.Sent += size + (frame.Size+7)&^7
 }
 
-// seededAddress returns the node's IPv4 address, and 0 in a process that is no node.
+// seededAddress returns the node's IPv4 address, or 0 if the process is not a node.
 //
 //go:linkname seededAddress
 func seededAddress() uint32 {
@@ -156,12 +156,12 @@ func seededAddress() uint32 {
 	return uint32(seededNode.Address)
 }
 
-// seededNodeMemory returns nil in a process that is no node.
+// seededNodeMemory returns the memory that the node shares with the host, or nil if the process is not a node.
 //
 //go:linkname seededNodeMemory
 func seededNodeMemory() *shm.Node { return seededNode }
 
-// seededPid returns what a node takes for the number of its process, and 0 in other processes.
+// seededPid returns the simulated process ID of a node, or 0 if the process is not a node.
 //
 //go:linkname seededPid
 //go:nosplit
@@ -172,7 +172,7 @@ func seededPid() int {
 	return int(seededNode.Pid)
 }
 
-// seededHostname returns the name of the node's machine, and nothing in a process that is no node.
+// seededHostname returns the name of the node's machine, or "" if the process is not a node.
 //
 //go:linkname seededHostname
 //go:nosplit

@@ -1,7 +1,7 @@
 // Added to package runtime by windtunnel: finding the loop of a node that polls without sleeping.
 //
-// Virtual time jumps only while all goroutines wait, so such a loop makes each virtual second cost real CPU time.
-// The loop is only named. To let time pass faster would make a long computation miss its timeouts.
+// Virtual time jumps only while all goroutines wait, so such a loop makes each virtual second cost real CPU time. The
+// loop is only reported. Letting time pass faster would make a long computation miss its timeouts.
 
 package runtime
 

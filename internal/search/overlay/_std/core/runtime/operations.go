@@ -120,7 +120,7 @@ func seededLogStack(gp *g, frame uintptr) uint32 {
 	})
 }
 
-// seededLogText returns the value of shm.Operation.Stack for the text with a hash. It calls write if the log lacks it.
+// seededLogText returns shm.Operation.Stack for the text with a hash. It calls write if the log lacks that text.
 func seededLogText(hash uint64, write func()) uint32 {
 	known := &seededLog.stacks[hash%uint64(len(seededLog.stacks))]
 	if known.hash == hash {
@@ -132,7 +132,7 @@ func seededLogText(hash uint64, write func()) uint32 {
 	if log.StackLen == shm.MaxStacks {
 		return 0
 	}
-	log.StackLen++ // The memory is zeroed.
+	log.StackLen++ // The memory is zeroed, so this adds a NUL.
 	known.hash, known.stack = hash, uint32(begin)+1
 	return known.stack
 }

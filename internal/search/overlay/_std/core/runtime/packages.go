@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	seededMaxHeld    = 100_000 // steps and readings of the clock that take no time; a loop may wait for the clock
+	seededMaxHeld    = 100_000 // the most steps and clock readings that take no time; a loop may wait for the clock
 	seededProcDraws  = 1 << 24 // random numbers that are set aside for a package that reads /proc
 	seededMaxSettled = 100     // steps of the goroutines that such a package leaves runnable
 )
@@ -22,7 +22,7 @@ const (
 var seededPackage struct {
 	initialiser *g // nil: all packages are initialised
 	readsProc   bool
-	held        int // steps and readings of the clock since it began to read /proc
+	held        int // steps and readings of the clock since the package began to read /proc
 
 	// These are the values of the counters when the package began to read /proc.
 	points, mapped uint64

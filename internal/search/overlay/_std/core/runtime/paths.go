@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the points of operations on files. Nothing here allocates.
+// Added to package runtime by windtunnel: the scheduling points of operations on files. Nothing here allocates.
 
 package runtime
 
@@ -55,7 +55,7 @@ func seededFilePoint(operation string, access shm.Access, name, second string) {
 	}
 }
 
-// seededPathObjects returns the object that stands for a path and, if that changes too, the object of its folder.
+// seededPathObjects returns the object that stands for a path and, with changesFolder, the object of its folder.
 func seededPathObjects(name string, changesFolder bool) (file, folder uint64) {
 	_, path := seededPortablePath(name)
 	end := len(path)
@@ -84,8 +84,8 @@ func seededPortablePath(name string) (start, path string) {
 	return "", path
 }
 
-// seededVisitPaths records a visit for each object of an operation. The operation is a part of the site, so that each
-// step of a call such as os.WriteFile has its own, and so does the cleanup of t.TempDir without a line of the module.
+// seededVisitPaths records a visit for each object of an operation. The site includes the operation, so each step of
+// os.WriteFile has its own site, as does the cleanup of t.TempDir, which has no line of the module.
 func seededVisitPaths(gp *g, frame uintptr, operation string, access shm.Access, objects *[shm.MaxObjects]uint64) {
 	v, _ := seededVisitAt(gp, frame)
 	v.Site = (v.Site*62+v.Dependency)*62 + seededLineHash(operation, 0)

@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: a node counts its places, and holds a goroutine where the host has planned it
-// (shm.Places). Computing takes no virtual time, so no fault would otherwise begin between two steps of a goroutine.
+// Added to package runtime by windtunnel: a node counts passes through source lines (shm.Places), and holds a goroutine
+// at planned lines. Computing takes no virtual time, so otherwise no fault could begin between two steps.
 
 package runtime
 
@@ -27,7 +27,7 @@ type seededPlaceCall struct {
 	// locked says that the code may hold a lock that the delivery of network frames needs. A hold there would keep the
 	// node from ending its window of virtual time.
 	locked bool
-	sent   bool // The call follows a write to a socket, and so package net has no lock.
+	sent   bool // The call follows a write to a socket, so package net holds no lock.
 }
 
 // seededPlaces has no pointers, so the collector skips it.
@@ -70,8 +70,8 @@ func seededPassPlace(gp *g, b *synctestBubble) {
 	}
 }
 
-// seededPlaceOf returns the lines of the place of a stack, and the return addresses that have them. These are 0 if the
-// point is no place.
+// seededPlaceOf returns the lines of the place of a stack, and the return addresses of those lines. All are 0 if the
+// point is not a place.
 func seededPlaceOf(gp *g, frame uintptr) (lines [2]seededLine, pcs [2]uintptr) {
 	found, calls, sent := 0, 0, false
 	for n := 0; n < seededMaxPlaceFrames && found < len(lines) && frame >= gp.stack.lo && frame < gp.stack.hi; n++ {

@@ -9,7 +9,7 @@ import (
 	"unsafe"
 )
 
-const seededMaxPoints = 1000 // after so many, another goroutine may run
+const seededMaxPoints = 1000 // after this many points, another goroutine may run
 
 func seededMayDelay(gp *g) bool { return !gp.seeded.exempt && !gp.seeded.runner && !gp.seeded.ofClient }
 
@@ -185,7 +185,7 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 	}
 }
 
-// seededGivesWay delays a goroutine by a kind, if that is not 0. It reports whether others may run before it continues.
+// seededGivesWay gives a goroutine a delay of a kind, unless that is 0. It reports whether others may run first.
 func seededGivesWay(gp *g, b *synctestBubble, kind uint64) bool {
 	switch {
 	case kind == shm.Yield:
@@ -211,7 +211,7 @@ func seededGivesWay(gp *g, b *synctestBubble, kind uint64) bool {
 	return true
 }
 
-// seededOutranked reports whether a goroutine that can run goes before one with a rank.
+// seededOutranked reports whether another runnable goroutine must run before gp, which has a rank.
 func seededOutranked(gp *g, b *synctestBubble) bool {
 	for other := b.seeded.runnable.head.ptr(); other != nil; other = other.schedlink.ptr() {
 		if other.seeded.delayed <= seededUsed() || other.seeded.place < int64(gp.seeded.rank) {

@@ -6,21 +6,21 @@ import shm "internal/goos"
 
 const (
 	seededStepPoints = 64    // this many points count as one step toward a test's step limit
-	seededMaxYield   = 30000 // steps
+	seededMaxYield   = 30000 // the most steps for which a delay lets other goroutines run
 	// At most this many delays last for seededMaxYield steps. Beside polling loops, more would use up all steps.
 	seededMaxExpired = 8
 	seededMinYield   = 100   // steps; the limit of later delays
-	seededMaxRanked  = 20000 // steps of the run; later no goroutine has a rank
+	seededMaxRanked  = 20000 // steps of the run after which no goroutine has a rank
 
 	seededStepsAfterFailure = 2000
 	seededTimeAfterFailure  = 600e9 // ns; the default timeout of go test
 )
 
-// seededYielded is the place of a goroutine that waits until no other can run.
+// seededYielded is the seededG.place, or priority, of a goroutine that waits until no other goroutine can run.
 const seededYielded = shm.MaxRank + 1
 
-// seededEnqueue adds a runnable goroutine to its bubble's queue. The bubble's root is never among them: it runs while
-// all others wait.
+// seededEnqueue adds a runnable goroutine to its bubble's queue. The bubble's root is never in the queue: it runs while
+// all other goroutines wait.
 func seededEnqueue(gp *g) {
 	b := seeded.bubble
 	if gp.seeded.id == 0 {
@@ -51,7 +51,7 @@ func seededUsed() uint64 {
 	return seeded.run.Steps + seeded.run.Points/seededStepPoints
 }
 
-// delay lets others run before the goroutine.
+// delay lets other goroutines run before this one. place is its priority among the delayed goroutines.
 func (s *seededG) delay(place int64) {
 	limit := uint64(seededMaxYield)
 	if seeded.expired >= seededMaxExpired {
@@ -162,8 +162,8 @@ func seededExhaust(b *synctestBubble) *g {
 	return b.root
 }
 
-// seededPick removes the goroutine that has waited longest and is not delayed. If all are delayed, it is the one with
-// the lowest place.
+// seededPick removes the goroutine that has waited longest and is not delayed. If all are delayed, it removes the
+// goroutine with the lowest seededG.place.
 func seededPick(b *synctestBubble) *g {
 	queue := &b.seeded.runnable
 	for {

@@ -18,7 +18,7 @@ func seededMix(state *uint64) uint64 {
 	return z ^ (z >> 31)
 }
 
-// seededHash returns a random number that follows from three others.
+// seededHash returns a pseudo-random number that is a hash of its three arguments.
 //
 //go:nosplit
 func seededHash(seed, a, b uint64) uint64 {
@@ -75,7 +75,7 @@ func seededNoteSeed() {
 	}
 }
 
-// seededNoteDraw is called when the program itself draws a random number, and not a map or a select statement.
+// seededNoteDraw is called when the program itself draws a random number, but not for a map or a select statement.
 //
 //go:linkname seededNoteDraw
 //go:nosplit

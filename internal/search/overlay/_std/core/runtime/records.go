@@ -119,8 +119,8 @@ func seededCalledBy(prefix string) (found bool) {
 	return found
 }
 
-// seededPanics is called at each panic. Ginkgo recovers those by which its specs fail, and tells package testing only
-// that the suite has failed.
+// seededPanics is called at each panic. Ginkgo recovers the panics by which its specs fail, and tells package testing
+// only that the suite has failed.
 func seededPanics() {
 	if seeded.on && seededCalledBy("github.com/onsi/ginkgo") {
 		seededRecord(shm.EntryRecovered, "", "")
@@ -166,8 +166,8 @@ func seededUses(uses shm.Uses) {
 	}
 }
 
-// seededNoteGoroutine is called when a goroutine runs during a test. Before the first collection, the goroutines for
-// finalizers have nothing to do.
+// seededNoteGoroutine is called when a goroutine runs during a test. Before the first garbage collection, the
+// goroutines for finalizers have nothing to do.
 func seededNoteGoroutine(gp *g) {
 	if seeded.run.Records.Uses.Has(shm.UsesGoroutines) || gp.seeded.runner {
 		return
@@ -190,8 +190,8 @@ func seededRaceFrame(function, file string, line int) {
 	seededBuffer{records.Race[:], &records.RaceLen}.writeFrame(function, file, line)
 }
 
-// The packages of windtunnel must also compile without this overlay. So they find what follows by a type assertion;
-// see package records.
+// The packages of windtunnel must also compile without this overlay. So they find the methods below by a type
+// assertion; see package records.
 
 // SeededRecord appends an entry.
 func (*Frames) SeededRecord(kind uint64, name, text string) { seededRecord(kind, name, text) }
@@ -204,7 +204,7 @@ func (*Frames) SeededSteps() int {
 	return int(seeded.run.Steps)
 }
 
-// SeededExempt says whether the running goroutine, and those that it starts, are exempt from delays.
+// SeededExempt sets whether the running goroutine, and the goroutines that it starts, are exempt from delays.
 func (*Frames) SeededExempt(exempt bool) {
 	gp := getg()
 	gp.seeded.exempt, gp.seeded.included = exempt, !exempt

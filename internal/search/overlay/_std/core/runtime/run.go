@@ -2,8 +2,8 @@
 //
 // The whole program runs in one bubble, as made by testing/synctest. Its runnable goroutines wait in one queue, and run
 // one at a time, first come, first served. From the beginning of the test on, they are delayed at some of their
-// synchronisation operations ("points"): which ones is the schedule. Without a schedule from the process that started
-// this one, nothing here has an effect.
+// synchronisation operations ("points"), and the schedule says at which. Without a schedule from the host (the parent
+// process), nothing here has an effect.
 
 package runtime
 
@@ -17,15 +17,15 @@ import (
 var seeded struct {
 	on         bool
 	run        *shm.Run
-	bubble     *synctestBubble // the program
-	random     uint64          // draws of the runtime itself
-	collecting *g              // it collects garbage, and no other goroutine of the bubble runs
+	bubble     *synctestBubble // the bubble of the whole program
+	random     uint64          // the state of the runtime's own random numbers
+	collecting *g              // the goroutine that collects garbage while no other one runs
 	live       uint64          // bytes that were in use after the latest collection
 	mapped     uint64          // bytes that were mapped since then
 	regions    uintptr         // the number of heaps: each collection begins a new one
 	watched    uint64          // the steps and points when the monitor thread last saw a change
-	watchedAt  int64           // when that was, in ns of real time
-	watchedCPU int64           // the processor time that the process had used a second later, in ns
+	watchedAt  int64           // when it saw that change, in ns of real time
+	watchedCPU int64           // the CPU time that the process had used a second later, in ns
 	watchdogOn bool
 	startEnded bool
 	expired    uint64 // delays that hit their step limit because other goroutines stayed runnable
@@ -34,24 +34,24 @@ var seeded struct {
 
 const (
 	seededGraceTime  = 10e9 // ns for goroutines that sleep when their test has ended
-	seededGraceSteps = 1e6  // steps for those that never rest
+	seededGraceSteps = 1e6  // steps for leftover goroutines that never sleep
 
 	// With shm.FlagAwaitsTimers, the goroutines then get further time, until they have used these steps in all.
 	seededTimersTime  = 30 * 24 * 3600e9
 	seededTimersSteps = 2e4
 )
 
-// seededBubble is what the scheduler knows of a bubble. An inner one uses only the first field.
+// seededBubble is what the scheduler knows of a bubble. An inner bubble uses only the first field.
 type seededBubble struct {
 	inner     bool // it is a synctest.Test of the program
 	random    uint64
 	runnable  gQueue
 	exact     int           // the number of calls of seededNested, in which time passes only while all goroutines wait
-	shift     int64         // ns by which their wall clock differs
-	turn      chan struct{} // closed when they have ended; nil: nobody waits for that
+	shift     int64         // ns by which the wall clock of those calls differs
+	turn      chan struct{} // closed when those calls have ended; may be nil
 	firing    seededTimer   // the timer whose function runs
 	earlier   [256]uint32   // the number of goroutines from before the first test, by the hash of their function
-	began     int64         // when the first test did
+	began     int64         // when the first test began
 	others    int           // goroutines that were alive when the latest test began
 	exhausted bool          // the test has used up its steps
 }
@@ -96,7 +96,7 @@ func seededMain() {
 // seededIsRoot reports whether a goroutine is the bubble's root, an extra goroutine that an ordinary program lacks.
 func seededIsRoot(gp *g) bool { return seeded.on && gp.bubble != nil && gp == seeded.bubble.root }
 
-// seededIsMain reports whether a function is seededMain: its goroutine is not one of the runtime.
+// seededIsMain reports whether a function is seededMain, whose goroutine does not count as a system goroutine.
 func seededIsMain(f funcInfo) bool { return funcname(f) == "runtime.seededMain" }
 
 func seededBubbleStart(b *synctestBubble) {
@@ -207,12 +207,12 @@ func seededOn() bool { return seeded.on }
 //go:linkname seededFirstModel
 func seededFirstModel() bool { return seeded.on && seeded.run.Flags&shm.FlagFirstModel != 0 }
 
-// seededSecondModel reports whether it was recorded under the second model, or the first.
+// seededSecondModel reports whether the replayed failure was recorded under the second model, or the first.
 //
 //go:linkname seededSecondModel
 func seededSecondModel() bool { return seeded.run.Flags&shm.FlagSecondModel != 0 }
 
-// seededThirdModel reports whether it was recorded under the third model, or an older one.
+// seededThirdModel reports whether the replayed failure was recorded under the third model, or an earlier one.
 func seededThirdModel() bool { return seeded.run.Flags&shm.FlagThirdModel != 0 }
 
 // seededIsIsolated reports whether the program is kept from real servers.
@@ -262,13 +262,13 @@ func seededEthernet() uint32 {
 //go:linkname seededUsesEthernet
 func seededUsesEthernet() { seeded.run.UsesEthernet = 1 }
 
-// seededInBubble reports whether a goroutine of a seeded program runs.
+// seededInBubble reports whether the running goroutine belongs to a program under the seeded scheduler.
 //
 //go:linkname seededInBubble
 func seededInBubble() bool { return seeded.on && getg().bubble != nil }
 
-// seededHides keeps goroutines outside of a bubble out of the stacks that a goroutine inside of it reads, unless the
-// program is about to crash.
+// seededHides reports whether gp is left out of the stacks that the goroutine me reads. A goroutine inside a bubble
+// does not see the goroutines outside of it, unless the program is about to crash.
 func seededHides(me, gp *g) bool {
 	return seeded.on && panicking.Load() == 0 && me != nil && me.bubble != nil && gp.bubble == nil
 }

@@ -30,8 +30,8 @@ func seededNoteStartGoroutine(gp *g) {
 	}
 }
 
-// seededPreemptsStart reports whether another goroutine runs at the latest point of the start. The seed decides that,
-// and whether it happens at one point in 2, 4, 16 or 64.
+// seededPreemptsStart reports whether the current point of the start switches to another goroutine. The seed decides
+// that, and also whether switches happen at one point in 2, 4, 16 or 64.
 func seededPreemptsStart(b *synctestBubble) bool {
 	run := seeded.run
 	if run.Flags&shm.FlagPreemptsStart == 0 || b.seeded.runnable.empty() {
@@ -64,8 +64,8 @@ func seededEndStart() {
 	}
 }
 
-// seededSetLateVariable overwrites a variable in place, which needs neither a point nor an allocation. Package syscall
-// shares the bytes.
+// seededSetLateVariable overwrites an environment variable in place, which needs neither a point nor an allocation.
+// Package syscall shares the bytes.
 func seededSetLateVariable() {
 	late := unsafe.String(&seeded.run.Server.Variable[0], seeded.run.Server.VariableLen)
 	name := late[:stringslite.IndexByte(late, '=')+1]

@@ -44,8 +44,8 @@ func seededVisible(b *synctestBubble) *synctestBubble {
 	return b
 }
 
-// The next three methods count a goroutine in its bubble and then in the outer one. In this order, a goroutine that
-// the inner bubble wakes can run before the outer one looks whether all are idle.
+// The next three methods count a goroutine in its bubble and then in the outer bubble. In this order, a goroutine that
+// the inner bubble wakes is runnable before the outer bubble checks whether all are idle.
 
 func (b *synctestBubble) changegstatus(gp *g, oldval, newval uint32) {
 	b.seededCount(gp, oldval, newval)
@@ -109,7 +109,7 @@ func seededMayNotWake(gp *g) bool {
 	return seededVisible(gp.bubble) != nil && getg().bubble != gp.bubble && gp.waitreason != waitReasonIOWait
 }
 
-// seededOutsideBubble calls f outside of an inner bubble: the timers and channels that it makes stand for the kernel's.
+// seededOutsideBubble calls f outside of an inner bubble, because its timers and channels simulate the kernel.
 //
 //go:linkname seededOutsideBubble
 func seededOutsideBubble(f func()) {

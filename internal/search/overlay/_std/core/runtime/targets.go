@@ -39,7 +39,7 @@ func seededTargetKind(gp *g, point uint32, frame uintptr) uint64 {
 	return 0
 }
 
-// seededIsAtTarget reports whether the stack of the running goroutine has both spans of a target.
+// seededIsAtTarget reports whether the running goroutine's stack has frames in both line ranges of a target.
 func seededIsAtTarget(target int, frame uintptr) bool {
 	stack, missing := getg().m.curg.stack, uint32(3)<<(2*target)
 	for n := 0; n < seededMaxLogged && missing != 0 && frame >= stack.lo && frame < stack.hi; n++ {

@@ -2,7 +2,7 @@
 //
 // The point of Mutex.Unlock comes after the mutex is released. Only TryLock can distinguish a delay there from a delay
 // just before the release. So for half of the kinds of delay, TryLock fails as if the delayed goroutine still held the
-// mutex, until another goroutine has held it. An extra point before each Unlock would dilute the search of all
+// mutex, until another goroutine has held it. An extra point before each Unlock would waste delays in all other
 // programs.
 
 package runtime

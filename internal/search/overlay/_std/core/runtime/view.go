@@ -1,7 +1,7 @@
-// Added to package runtime by windtunnel: where the names of files lead. See shm.View.
+// Added to package runtime by windtunnel: resolving file names to paths. See shm.View.
 //
-// Nothing here is a point of the schedule, or allocates outside of a copy.
-// Paths are resolved by their names, on the system stack. The guard of files does not rely on that.
+// Nothing here is a point of the schedule, or allocates unless the run has a copy of the repository. Paths are resolved
+// lexically, on the system stack. The guard against writes does not rely on these paths.
 
 package runtime
 
@@ -13,13 +13,13 @@ import (
 const seededSeparator = '/' + shm.IsWindows*('\\'-'/')
 
 var seededView struct {
-	hasMoved  bool // the working directory is folder, and no longer the first one
+	hasMoved  bool // the working directory has changed to folder
 	folderLen int
 
 	folder, path, temporary [shm.MaxPath]byte
 }
 
-// seededPlainZones has the zones of a process that has the guard of files, and otherwise runs as usual.
+// seededPlainZones says where a process may write if it has the guard against writes, but no seeded scheduler.
 var seededPlainZones shm.Zones
 
 //go:nosplit
@@ -72,7 +72,7 @@ func seededIsAboveCopy(name, joined string) (is bool) {
 	return is
 }
 
-// seededSourceInCopy returns the path of a source file in the copy of the repository, if the run has one with the file.
+// seededSourceInCopy returns the path of a source file in the run's copy of the repository, if it has such a copy.
 func seededSourceInCopy(file string) string {
 	if !seededHasView() {
 		return file

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	seededMaxFrames = 48 // that are searched for lines of the module
-	seededMaxCases  = 4  // of a select statement that are recorded
+	seededMaxFrames = 48 // the most frames that are searched for lines of the module
+	seededMaxCases  = 4  // the most cases of a select statement that are recorded
 	// seededMaxForeign is the number of visits after which points without the module on their stack are left out, so
 	// that the goroutines of a busy dependency neither displace the module's visits nor slow the run down.
 	seededMaxForeign = shm.MaxVisits / 8
 )
 
-// SeededCover notes that a block of code has run. It is no point, and the race detector does not see it.
+// SeededCover notes that a block of code has run. It is not a point, and the race detector does not see it.
 //
 //go:nosplit
 func SeededCover(block uint32) {
@@ -32,13 +32,13 @@ func SeededCover(block uint32) {
 type seededCode struct {
 	pc         uintptr
 	module     [2]uint32 // the innermost lines of the module
-	dependency [2]uint32 // the innermost lines of dependencies that these have called
-	library    uint32    // the innermost line that these have called, of a dependency or of the standard library
+	dependency [2]uint32 // the innermost lines of dependencies that the module's lines have called
+	library    uint32    // the innermost line that the module has called, of a dependency or the standard library
 	pool       bool      // a sync.Pool, which goroutines share without affecting each other
 	testing    bool      // a function of package testing
 }
 
-// seededCodeCache has code by the hash of its address.
+// seededCodeCache caches a seededCode by the hash of its address.
 type seededCodeCache [1 << 12]seededCode
 
 var (
@@ -148,7 +148,7 @@ func seededVisitAt(gp *g, frame uintptr) (v shm.Visit, ok bool) {
 			}
 		}
 	}
-	if inTesting && own+foreign == 0 { // The bookkeeping of tests is no line to aim at.
+	if inTesting && own+foreign == 0 { // Package testing's own bookkeeping is not worth a delay.
 		v.Inner = 0
 	}
 	return v, true
@@ -207,7 +207,7 @@ func seededBufferUse(c *hchan, sends bool) shm.BufferUse {
 	return shm.Drains
 }
 
-// seededWake records that a goroutine becomes runnable, and which one is the cause.
+// seededWake records that a goroutine becomes runnable, and which goroutine has woken it.
 func seededWake(gp *g) {
 	if gp == seeded.collecting { // How often it waits for the collector depends on timing.
 		return

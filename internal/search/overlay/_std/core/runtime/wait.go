@@ -8,11 +8,11 @@
 package runtime
 
 const (
-	seededQuietTime  = 16e6  // ns after an event, in which others may follow; see vain
+	seededQuietTime  = 16e6  // ns after an event, in which more events may follow; see seededWaits.vain
 	seededLookTime   = 1e9   // ns until the list of other processes is checked again
 	seededOrphanTime = 3e9   // ns to wait for descriptors that only a grandchild process may still use
 	seededLateTime   = 100e6 // ns that other processes have when the test has ended
-	seededPaceTime   = 100e6 // ns; see waited
+	seededPaceTime   = 100e6 // ns; see seededWaits.waited
 	seededLateEvents = 1000  // steps, until events of other processes are noticed although goroutines run
 )
 
@@ -23,11 +23,11 @@ var seededWaits struct {
 	started bool  // the program has started a process
 	reached bool  // the program has tried to reach another process
 	ended   int64 // when the test ended; 0: it runs
-	// vain counts the waits for a follow-up event that were in vain. Each halves the next wait. The wait lets
-	// goroutines see the rest of a child's output and its exit at once, but slows a program that talks with a child.
+	// vain counts the waits for a follow-up event that found none. Each halves the next wait. The wait lets goroutines
+	// see the rest of a child's output and its exit at once, but slows a program that talks with a child.
 	vain int
-	// waited is for how long the program has waited for others without virtual time passing. It passes in whole
-	// multiples of seededPaceTime, so that the clock of a program does not show how long a short command took.
+	// waited is how long the program has waited for other processes without virtual time passing. Virtual time catches
+	// up in multiples of seededPaceTime, so the program cannot see how long a short command took.
 	waited int64
 }
 
@@ -36,8 +36,8 @@ func seededOthers() bool {
 	return seededWaits.reached && netpollAnyWaiters() || seededWaits.started && seededHasChildren()
 }
 
-// seededPoll lets goroutines continue whose descriptors are ready, and reports whether there are any. For the first one
-// it waits up to delay ns, and then for those that are ready at about the same time. It runs on a system stack.
+// seededPoll lets goroutines continue whose descriptors are ready, and reports whether there are any. It waits up to
+// delay ns for the first, and then for any that follow closely. It runs on a system stack.
 func seededPoll(delay int64) bool {
 	if delay == 0 && !netpollAnyWaiters() {
 		return false
@@ -111,7 +111,7 @@ func seededWait(b *synctestBubble, next int64) (found bool) {
 	if b != seeded.bubble || b.done || b.seeded.exhausted {
 		return false
 	}
-	if b.running > 1 { // the root is one of them
+	if b.running > 1 { // the bubble's root counts as running
 		return true // descriptors have become ready meanwhile
 	}
 	unlock(&b.mu)
@@ -125,7 +125,7 @@ func seededWait(b *synctestBubble, next int64) (found bool) {
 func seededWaitForOthers(b *synctestBubble, next int64) bool {
 	for w := &seededWaits; ; {
 		others := seededOthers()
-		if seededPoll(0) { // also what a process did that has just ended
+		if seededPoll(0) { // also gets the events of a process that has just ended
 			return true
 		}
 		now := nanotime()

@@ -10,8 +10,8 @@ import (
 // seededWatch is called by the monitor thread, and reports whether a test runs. It ends a process whose test has run
 // for long without a point: nothing else can preempt it, not even the test's own timeout.
 //
-// The thread holds sched.sysmonlock from before this call until it has preempted goroutines and taken processors away.
-// So whoever makes seededHoldsGC true holds it, too: otherwise a thread that found no test would preempt the test's
+// The thread holds sched.sysmonlock from before this call until it has preempted goroutines and retaken Ps. So any code
+// that makes seededHoldsGC true takes that lock, too: otherwise a thread that found no test would preempt the test's
 // goroutines a moment later.
 //
 //go:nowritebarrierrec

@@ -42,8 +42,8 @@ func seededLocalMark(moment *uint64)
 // seededMaxParallel is how many subtests run at a time, as with go test on a machine with as many cores.
 const seededMaxParallel = 16
 
-// seededParallel reports whether t.Parallel has an effect. The subtests of a test with a cluster take turns: it has
-// one cluster at a time.
+// seededParallel reports whether t.Parallel has an effect. The subtests of a test with a cluster take turns, because a
+// test can have only one cluster at a time.
 func seededParallel(t *T) bool {
 	if t.level == 1 {
 		seededUses(shm.UsesParallelTest)
@@ -58,8 +58,8 @@ func seededParallel(t *T) bool {
 	return true
 }
 
-// seededSelect keeps only the test that the host selects after the start. From then on, the flag -test.run and the
-// arguments have its pattern.
+// seededSelect keeps only the test that the host selects after package initialization. From then on, the flag -test.run
+// and the arguments have its pattern.
 func seededSelect(m *M) {
 	name, pattern, ok := strings.Cut(seededSelection(), " ")
 	if !ok {
@@ -69,7 +69,7 @@ func seededSelect(m *M) {
 	if len(os.Args) > 1 && os.Args[1] == "-test.run="+shm.AllTests {
 		os.Args[1] = "-test.run=" + pattern
 	}
-	if strings.Contains(name, shm.NeighborSeparator) { // The pattern selects them.
+	if strings.Contains(name, shm.NeighborSeparator) { // For a group, the pattern selects the members.
 		seededNeighbors.selected, m.examples, m.fuzzTargets = true, nil, nil
 		return
 	}
@@ -95,14 +95,14 @@ func (d seededDeps) MatchString(pattern, name string) (bool, error) {
 	return d.testDeps.MatchString(pattern, name)
 }
 
-// seededLast is the largest number that a goroutine had when the latest top-level test began.
+// seededLast is the largest goroutine ID at the beginning of the latest top-level test.
 var seededLast uint64
 
 // seededNeighbors is the state of several tests that share one schedule. As under go test, each begins at once when the
 // one before it has returned, and the parallel ones run side by side.
 var seededNeighbors struct {
 	selected, begun bool
-	others          int // the goroutines before the first test
+	others          int // the number of goroutines before the first test
 }
 
 // seededBefore is called before each top-level test. It returns how many goroutines there are.

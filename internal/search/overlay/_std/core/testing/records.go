@@ -101,7 +101,7 @@ func seededReports(t *T) {
 	}
 }
 
-// seededEnds is called when a top-level test has ended, before what it has left behind gets time to end.
+// seededEnds is called when a top-level test has ended, before its leftover goroutines get time to end.
 //
 //go:norace
 func seededEnds(t *T) {

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the calls by which the guard of files asks the kernel of macOS.
+// Added to package runtime by windtunnel: the calls with which the guard against writes queries the macOS kernel.
 
 package runtime
 
@@ -61,13 +61,13 @@ func seededOpenFolder(folder, name uintptr) (fd, errno uintptr) {
 	const directory, closeOnExec, searchOnly = 0x100000, 0x1000000, 0x40000000
 	const flags = directory | closeOnExec | _O_NONBLOCK
 	openat := abi.FuncPCABI0(seededOpenat_trampoline)
-	if fd, errno = seededLibc(openat, folder, name, flags, 0); errno == seededEACCES { // It may not be listed.
+	if fd, errno = seededLibc(openat, folder, name, flags, 0); errno == seededEACCES { // The folder may be unreadable.
 		return seededLibc(openat, folder, name, flags|searchOnly, 0)
 	}
 	return fd, errno
 }
 
-// seededOpenBehindLink opens nothing, because each link leads where its text says.
+// seededOpenBehindLink opens nothing, because on macOS the text of a link always names its target.
 func seededOpenBehindLink(folder, name uintptr) (fd uintptr, ok bool) { return 0, false }
 
 func seededAskLink(folder, name uintptr, text *[shm.MaxPath]byte) (n, errno uintptr) {

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: what the core and the guard need of macOS.
+// Added to package runtime by windtunnel: the macOS parts of the seeded scheduler and of the guard that isolates it.
 
 package runtime
 

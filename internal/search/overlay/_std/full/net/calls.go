@@ -109,10 +109,10 @@ func memoryBytes(p unsafe.Pointer, n uintptr) []byte {
 	return unsafe.Slice((*byte)(p), n)
 }
 
-// The offsets in struct sockaddr_in and struct sockaddr_in6, and the least size of the latter.
+// The offsets in struct sockaddr_in and struct sockaddr_in6, and the smallest valid size of a sockaddr_in6.
 const memoryPortAt, memoryIPv4At, memoryIPv6At, memoryMinName6 = 2, 4, 8, 24
 
-// memoryDecodeName reads a struct sockaddr for a socket. One for IPv6 can send to an address of IPv4 in either form.
+// memoryDecodeName reads a struct sockaddr. An IPv6 socket accepts an IPv4 address both plain and IPv4-mapped.
 func (fd *netFD) memoryDecodeName(name []byte, binds bool) (memoryEnd, error) {
 	least := syscall.SizeofSockaddrInet4
 	if len(name) >= least && fd.family == syscall.AF_INET6 && (binds || name[0] != syscall.AF_INET) {

@@ -28,8 +28,8 @@ func seededKernelCall(call *[7]uintptr) (r1, r2, errno uintptr)
 type memoryDescriptor struct {
 	number int
 	fd     *netFD
-	// owns says that fd exists only for its descriptors, and is closed with the last one. Otherwise the program has fd,
-	// and the descriptor belongs to its syscall.RawConn.
+	// owns says that the socket fd exists only for its descriptors, and is closed with the last of them. Otherwise the
+	// program holds fd, and the descriptor belongs to its syscall.RawConn.
 	owns bool
 	next *memoryDescriptor
 }
@@ -144,7 +144,7 @@ func memoryDuplicate(trap, from, a2, a3 uintptr) (int, error) {
 	return to, memoryAddDescriptor(to, fd, true)
 }
 
-// memoryCopy returns another reference to a socket, with deadlines of its own. The socket is open until all are closed.
+// memoryCopy returns another reference to a socket, with its own deadlines. Closing the last reference closes it.
 func (fd *netFD) memoryCopy() *netFD {
 	s := &memorySocket{in: fd.memory.in}
 	s.in.addCopy()
@@ -185,7 +185,7 @@ func (fd *netFD) memoryFile() (*os.File, error) {
 	return newUnixFile(number, fd.name()), nil
 }
 
-// memoryFileFD returns a copy of the socket that a file has open. It is not ok if that is a real one.
+// memoryFileFD returns a copy of the socket that a file has open. It is not ok if that socket is real.
 func memoryFileFD(file *os.File) (fd *netFD, err error, ok bool) {
 	if !seededInBubble() {
 		return nil, nil, false

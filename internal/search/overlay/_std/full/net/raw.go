@@ -13,7 +13,7 @@ import (
 // memoryReal is a real socket. If it is connected, what is written to peer can be read from it.
 type memoryReal struct {
 	socket, peer int
-	users        int // the socket in memory, and the calls of its syscall.RawConn that have not returned
+	users        int // counts the socket in memory, and the running calls of its syscall.RawConn
 }
 
 // memoryRealAddress is on loopback, and has ports of its own. Other programs may use up the ports of 127.0.0.1, and a

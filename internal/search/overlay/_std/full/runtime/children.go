@@ -8,7 +8,7 @@ import (
 	"unsafe"
 )
 
-var seededChildren [256]int32 // 0: a free place
+var seededChildren [256]int32 // process IDs; 0 marks a free slot
 
 // seededStarted is called when the program has started a process.
 //
@@ -28,7 +28,7 @@ func seededStarted(pid int) {
 	}
 }
 
-// seededHasChildren reports whether one of them still runs.
+// seededHasChildren reports whether any child process still runs.
 func seededHasChildren() bool {
 	const waitid, process, exited, noHang, noWait = 247*goarch.IsAmd64 + 95*goarch.IsArm64, 1, 4, 1, 1 << 24
 	for i, pid := range &seededChildren {

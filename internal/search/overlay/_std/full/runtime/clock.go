@@ -10,8 +10,8 @@ import (
 
 const seededGetTime = 96*goarch.IsAmd64 + 169*goarch.IsArm64 // gettimeofday
 
-// seededClockCall takes the place of clock_gettime and gettimeofday, and reports whether it has. Clocks of CPU time are
-// left to the kernel.
+// seededClockCall simulates clock_gettime and gettimeofday, and reports whether it has handled the call. Clocks of CPU
+// time are left to the kernel.
 //
 //go:linkname seededClockCall
 //go:nosplit
@@ -69,7 +69,7 @@ func seededTimeCall(trap, a1, a2 uintptr) (done bool) {
 	return seededClockCall(trap, a1, a2)
 }
 
-// seededSleepCall takes the place of a system call that only sleeps, and reports whether it has. C code that was
+// seededSleepCall simulates a system call that only sleeps, and reports whether it has done so. C code that was
 // translated to Go sleeps by Syscall6, as the busy handler of modernc.org/sqlite does.
 //
 //go:linkname seededSleepCall

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: what C code learns about virtual time. Its side is in the folder msan.
+// Added to package runtime by windtunnel: what C code learns about virtual time. The C side is in the folder msan.
 
 package runtime
 

@@ -17,7 +17,7 @@ import (
 
 const (
 	// seededDiskMaxInline is the size of the longest write whose data is copied into its record. The host reads longer
-	// ones from the file.
+	// writes from the file.
 	seededDiskMaxInline = 256 << 10
 	// seededDiskMaxMaps is the number of writable file mappings that may exist at a time.
 	seededDiskMaxMaps = 1024
@@ -353,7 +353,7 @@ func seededDiskRecordSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 	case sys_msync:
 		mapped := seededDiskMapped(call[1])
 		if mapped == nil {
-			return 0 // Another goroutine has unmapped it meanwhile.
+			return 0 // Another goroutine has unmapped the memory meanwhile.
 		}
 		r.File, r.Mode = mapped.file, shm.SyncData
 		r.Offset, r.Length = uint64(call[1]-mapped.address+mapped.offset), uint64(call[2])

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: system calls on the disk that do not pass syscall.Syscall.
+// Added to package runtime by windtunnel: system calls on the disk that bypass syscall.Syscall.
 
 package runtime
 
@@ -18,8 +18,8 @@ func seededMayRunGo() bool {
 	return gp.bubble != nil && gp == gp.m.curg && gp.m.locks == 0 && gp.syscallsp == 0
 }
 
-// seededDiskRaw makes a call of syscall.RawSyscall if it names, syncs or could leave the disk. Others, such as reads
-// and writes, are left to the caller.
+// seededDiskRaw makes a call of syscall.RawSyscall if it has a path, syncs, or could escape the disk. Other calls, such
+// as reads and writes, are left to the caller.
 //
 //go:linkname seededDiskRaw
 //go:nosplit

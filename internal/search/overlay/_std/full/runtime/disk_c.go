@@ -1,7 +1,7 @@
 // Added to package runtime by windtunnel: the system calls of C code on the disk.
 //
 // They arrive in a signal handler; see dispatch_amd64.go. The goroutine cannot wait there, and its C code may hold
-// locks that the scheduler does not know. So these calls are no points, and take no virtual time.
+// locks that the scheduler does not know. So these calls are not scheduling points, and take no virtual time.
 
 package runtime
 
@@ -12,16 +12,16 @@ import (
 
 // seededM is what the disk knows of a thread.
 type seededM struct {
-	dispatches bool    // The kernel reads catches before each system call of the thread.
+	dispatches bool    // The kernel checks the field catches before each system call of the thread.
 	catches    bool    // The thread runs C code, whose system calls become signals.
 	scratch    uintptr // the seededDiskScratch of the call of C code that is in progress, or 0
 }
 
 // seededC is what the disk knows of the program's C code. seededDisk.lock guards it.
 var seededC struct {
-	draws uint64 // the count of random bytes that it has read
-	// hasTasks says that it has started a thread or a process. The disk does not see what those sync, so it no longer
-	// records the changes of C code, and a power cut keeps them.
+	draws uint64 // the number of random bytes that the C code has read
+	// hasTasks says that the C code has started a thread or a process. The disk does not see what those sync, so from
+	// then on it does not record the changes of C code, and a power cut keeps them.
 	hasTasks bool
 }
 
@@ -74,7 +74,7 @@ func seededDiskPerform(call *[7]uintptr) (result, errno uintptr) {
 	if done {
 		return 0, errno
 	}
-	unlock(&seededDisk.lock) // To open a named pipe may wait for a goroutine.
+	unlock(&seededDisk.lock) // Opening a named pipe may wait for a goroutine.
 	result, _, errno = seededKernelCall(call)
 	lock(&seededDisk.lock)
 	seededDiskNoteFailure(call, errno)

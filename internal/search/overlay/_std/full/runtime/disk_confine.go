@@ -26,7 +26,7 @@ func seededIsWritableDevice(path string) bool {
 func seededDiskRefuses(call *[7]uintptr) (errno uintptr) {
 	switch trap := call[0]; trap {
 	case sys_io_uring_setup, sys_openat2, sys_setxattrat, sys_removexattrat, sys_file_setattr:
-		return linux_ENOSYS // Programs fall back to older calls.
+		return linux_ENOSYS // Programs fall back to other calls.
 	case sys_mount, sys_umount2, sys_pivot_root, sys_chroot, sys_swapon, sys_swapoff, sys_acct, sys_quotactl,
 		sys_open_by_handle_at, sys_open_tree, sys_move_mount, sys_fsopen, sys_fspick, sys_mount_setattr,
 		sys_reboot, sys_sethostname, sys_setdomainname, sys_settimeofday, sys_clock_settime:

@@ -9,8 +9,8 @@ const seededHostnameFile = "/etc/hostname"
 // seededHostnamePath leads to a file in memory, once the program has asked for it. It ends with a zero.
 var seededHostnamePath [32]byte
 
-// seededDiskOpensHostname reports whether a call opens that file to read it, and the disk has none. It then gives the
-// call the path of one in memory.
+// seededDiskOpensHostname reports whether a call opens /etc/hostname for reading while the disk has no such file. In
+// that case it redirects the call to a file in memory.
 func seededDiskOpensHostname(call *[7]uintptr) bool {
 	if call[0] != sys_openat || call[3]&(linux_O_ACCMODE|linux_O_CREAT) != 0 || seededHostname() == "" ||
 		seededGoString(call[2]) != seededHostnameFile {

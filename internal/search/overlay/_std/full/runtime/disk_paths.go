@@ -18,7 +18,7 @@ const (
 	seededMaxLinks = 40   // MAXSYMLINKS
 )
 
-// seededDiskResolve replaces the paths of a system call by those that the disk has on the machine.
+// seededDiskResolve translates the paths of a system call to their real paths below the disk's folder.
 func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 	paths, buffer := seededDiskPaths(call[0]), 0
 	if call[0] == sys_symlinkat {
@@ -99,7 +99,7 @@ type seededWalk struct {
 	next      int // The unresolved names begin at this index of seededDisk.pending.
 }
 
-// resolve returns the path on the machine. A relative one begins at the folder that the descriptor from has open.
+// resolve returns the path on the machine. A relative path begins at the folder that the descriptor from has open.
 func (w *seededWalk) resolve(from uintptr, text string) (path, errno uintptr) {
 	if errno := w.begin(from, text); errno != 0 {
 		return 0, errno
@@ -254,7 +254,7 @@ func (w *seededWalk) finish(ending string) (path, errno uintptr) {
 	return w.real(), 0
 }
 
-// finishAtFolder ends a path that is the root, or whose last name has only dots. No call may remove or rename that.
+// finishAtFolder ends a path that is the root, or that ends in "." or "..". No call may remove or rename that.
 func (w *seededWalk) finishAtFolder(dots int) (path, errno uintptr) {
 	switch {
 	case w.removesFolder && dots == 0:
@@ -265,7 +265,7 @@ func (w *seededWalk) finishAtFolder(dots int) (path, errno uintptr) {
 	return w.finish("/.")
 }
 
-// mayBorrow reports whether the program may read from the machine what its disk lacks: programs and settings.
+// mayBorrow reports whether a path that the disk lacks may be read from the real machine, as for programs and settings.
 func (w *seededWalk) mayBorrow() bool {
 	return w.resolved() == seededString(seededDisk.program) || seededIsBorrowable(w.resolved())
 }
@@ -328,7 +328,7 @@ func seededIsBelow(path string, folders ...string) bool {
 	return false
 }
 
-// seededIsNodePid reports whether a name is the number that a node takes for the ID of its process.
+// seededIsNodePid reports whether a name is the node's simulated process ID.
 func seededIsNodePid(name string) bool {
 	var digits [20]byte
 	return seededNode != nil && name == seededString(itoa(digits[:], seededNode.Pid))
@@ -350,7 +350,7 @@ func seededDiskStrip(path string) string {
 	return path
 }
 
-// seededPathOf returns what a descriptor has open on the machine, until the next call of seededReadLink.
+// seededPathOf returns the real path of a descriptor. It is valid until the next call of seededReadLink.
 func seededPathOf(fd uintptr) (path string, errno uintptr) {
 	var name [48]byte
 	var digits [20]byte

@@ -20,7 +20,7 @@ func (s *seededStat) modified() uint64 { return s[11]*1e9 + s[12] }
 // isOnDisk reports whether the file is on the program's disk.
 func (s *seededStat) isOnDisk() bool { return s[0] == seededDisk.memory.Device && !s.isOutput() }
 
-// isOutput reports whether it is one of the standard streams with which the process began.
+// isOutput reports whether the file is one of the standard streams with which the process began.
 func (s *seededStat) isOutput() bool {
 	for _, stream := range &seededDisk.streams {
 		if s[0] == stream[0] && s[1] == stream[1] {
@@ -61,7 +61,7 @@ func seededDiskIsFile(fd uintptr) bool {
 	return ok && s.isFile()
 }
 
-// seededDiskName returns the folder of a path and the last name. A folder that has changed gets the program's time.
+// seededDiskName returns the folder of a path and its last element. A changed folder gets the virtual time.
 func seededDiskName(from, path uintptr, changed bool) (folder uint64, name string) {
 	text := gostringnocopy((*byte)(unsafe.Pointer(path)))
 	end := len(text)
@@ -87,7 +87,7 @@ func seededDiskName(from, path uintptr, changed bool) (folder uint64, name strin
 	return s[1], text[start:end]
 }
 
-// seededDiskShow changes what a system call says about the disk to what it says in each run, and returns its result.
+// seededDiskShow rewrites what a system call says about the disk, so that all runs agree, and returns its result.
 func seededDiskShow(call *[7]uintptr, result uintptr) uintptr {
 	switch call[0] {
 	case sys_getdents64:
@@ -187,8 +187,8 @@ func seededDiskBinary(name string) string {
 	return name
 }
 
-// seededDiskSort puts the names that getdents64 returned in order. A folder whose names need several calls has them in
-// parts that depend on the file system.
+// seededDiskSort puts the names that getdents64 returned in order. If a folder needs several calls, the file system
+// still decides which names each call returns.
 func seededDiskSort(entries unsafe.Pointer, n uintptr) {
 	const sizeAt, nameAt = 16, 19
 	if n > uintptr(len(seededDisk.names)) {

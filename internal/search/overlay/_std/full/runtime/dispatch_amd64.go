@@ -30,7 +30,7 @@ const (
 // seededGateCode is the memory of the gate.
 type seededGateCode struct {
 	restorer [16]byte // returns from the handler
-	// Each stub makes a system call, and continues behind one place in the program. It uses no stack, so it also
+	// Each stub makes a system call, and then jumps to one fixed address in the program. It uses no stack, so it also
 	// serves calls that change the stack or return twice.
 	stubs [4095]struct {
 		code [8]byte
@@ -40,7 +40,7 @@ type seededGateCode struct {
 
 var seededGate struct {
 	lock    mutex   // guards the stubs
-	address uintptr // of the seededGateCode; 0 until the first call of C code
+	address uintptr // the address of the seededGateCode; 0 until the first call of C code
 	refused bool    // The system has no dispatch, or no executable memory.
 }
 
@@ -131,7 +131,7 @@ func seededHandleCall(context *ucontext, ofC bool) {
 		errno, done = seededSetMask(&call, (*uint64)(unsafe.Pointer(&context.uc_sigmask))), true
 	case sys_rt_sigaction:
 		if call[1] == _SIGSYS {
-			call[2] = 0 // The handler stays.
+			call[2] = 0 // The program must not replace this handler.
 		}
 		_, _, errno = seededKernelCall(&call)
 		seededAdaptHandler(call[1])

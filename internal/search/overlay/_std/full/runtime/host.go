@@ -12,7 +12,7 @@ import (
 // seededIsolatesPlainRun is false, because the host's firewall keeps unseeded runs from reaching real servers.
 const seededIsolatesPlainRun = false
 
-// seededOpenRun returns nil if the process is no run.
+// seededOpenRun maps the memory that a run shares with its host. It returns nil if the process is not a run.
 func seededOpenRun() *shm.Run {
 	fd, ok := seededDescriptor(shm.RunVariable + "=")
 	if !ok {
@@ -78,7 +78,7 @@ func seededAwaitDebugger() {
 	}
 }
 
-// seededAwaitWindow notifies the host, and waits until that lets the node continue.
+// seededAwaitWindow notifies the host, and waits until the host lets the node continue.
 func seededAwaitWindow(node *shm.Node) {
 	const read, write, interrupted = 0*goarch.IsAmd64 + 63*goarch.IsArm64, 1*goarch.IsAmd64 + 64*goarch.IsArm64, 4
 	var signal [1]byte

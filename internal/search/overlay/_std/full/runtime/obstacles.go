@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the obstacles that keep runs from sharing a start. See server.go.
+// Added to package runtime by windtunnel: the obstacles that keep runs from sharing one initialization. See server.go.
 
 package runtime
 
@@ -8,7 +8,7 @@ import (
 	_ "unsafe"
 )
 
-// seededShareStart is called at the end of the start. In a run server it returns once for each run.
+// seededShareStart is called just before the first test. In a run server it returns once for each run.
 func seededShareStart() {
 	run := seeded.run
 	switch {
@@ -51,8 +51,8 @@ func seededRefuseC() {
 //go:nosplit
 func seededNoteThread() { seededObstruct(shm.ObstacleThread) }
 
-// seededNoteCall is called before each system call of the program. A start may only make calls that leave nothing
-// behind, or whose effect a fork copies. It has the call numbers of amd64.
+// seededNoteCall is called before each system call of the program. Before its first test, a run server may only make
+// calls that leave nothing behind, or whose effect a fork copies. The numbers are for amd64.
 //
 //go:linkname seededNoteCall
 //go:nosplit

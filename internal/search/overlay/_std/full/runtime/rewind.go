@@ -16,8 +16,8 @@ import (
 
 const (
 	seededRewindPage = 4096
-	seededMaxPages   = 1 << 20  // that can be written
-	seededMaxDirty   = 4096     // pages
+	seededMaxPages   = 1 << 20  // the most pages that can be written
+	seededMaxDirty   = 4096     // the most pages that are restored
 	seededMaxLeaked  = 16 << 20 // bytes that runs have mapped beside the heap, which stay until the rewinder ends
 	seededMaxGrowth  = 32 << 20 // bytes that a run can allocate without mapping memory
 	seededRetired    = 7        // the exit code of a rewinder that the server is to replace
@@ -31,7 +31,7 @@ type seededRewinder struct {
 	runStack uintptr // where the system stack of a run begins
 	usage    [18]uint64
 
-	// These are the values of the server.
+	// These fields keep the values that the server had.
 	regions, brk uintptr
 	arenas       int
 	metadata     uint64
@@ -42,8 +42,8 @@ type seededRewinder struct {
 
 	leaked         uint64
 	nAreas, nDirty uintptr
-	areas          [512]struct{ lo, hi, first uintptr } // first is the index of lo in known
-	entries        [8192]uint64                         // of pagemap
+	areas          [512]struct{ lo, hi, first uintptr } // first is the index in known of the page at lo
+	entries        [8192]uint64                         // a buffer for entries of pagemap
 	known          [seededMaxPages]bool                 // the page is in dirty
 	dirty          [seededMaxDirty]uintptr
 	copies         [seededMaxDirty][seededRewindPage]byte
@@ -160,7 +160,7 @@ func seededRewind() {
 		if int(pid) <= 0 || seededServerCall(seededCallWait, pid, status, 0, usage) != pid {
 			seededStopServer(shm.ObstacleSystem)
 		}
-		seededServerCall(seededCallKill, -pid, _SIGKILL, 0, 0) // what the run has left of its group
+		seededServerCall(seededCallKill, -pid, _SIGKILL, 0, 0) // kill what is left of the run's process group
 		atomic.Store64(&shared.Pid, 0)
 		restorable := !raceenabled && r.keepsMappings() // The race detector maps memory without the runtime.
 		seededWriteMarker()

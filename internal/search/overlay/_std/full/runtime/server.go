@@ -38,7 +38,7 @@ var seededServer struct {
 	stopMonitor, monitorStopped atomic.Bool
 
 	serving  bool // this process is a run
-	remapped bool // it has changed mappings in a way that the rewinder cannot undo
+	remapped bool // a run has changed mappings in a way that the rewinder cannot undo
 }
 
 //go:nosplit
@@ -47,7 +47,7 @@ func seededServerCall(number, a, b, c, d uintptr) uintptr {
 	return result
 }
 
-// seededServerInit moves the descriptor of the requests away, so that the program's own get their usual numbers.
+// seededServerInit moves the descriptor for requests up, so that the program's descriptors get their usual numbers.
 func seededServerInit() {
 	const duplicate, lowest = 1030, 60 // F_DUPFD_CLOEXEC
 	if seeded.run.Server.Enabled != 0 {

@@ -39,7 +39,7 @@ func seededRefusesChildren() bool
 //go:linkname seededRefusesDockerCommand runtime.seededRefusesDockerCommand
 func seededRefusesDockerCommand(program string) bool
 
-// seededMayStart reports whether the program may start another one.
+// seededMayStart reports whether the program may start another program.
 func seededMayStart(program string) bool {
 	if seededRefusesDockerCommand(program) {
 		return false
@@ -52,8 +52,8 @@ func seededMayStart(program string) bool {
 	return !seededRefusesChildren()
 }
 
-// seededNoteRefusal names a program that the confinement has kept from starting: seccomp refuses a new process, and
-// Landlock a file whose mode allows its execution.
+// seededNoteRefusal names a program that the confinement has kept from starting: seccomp refuses a new process, or
+// Landlock refuses a file although its mode allows execution.
 func seededNoteRefusal(program string, err error) {
 	const executable = 1
 	if err == EPERM || err == EACCES && Access(program, executable) == nil {
@@ -95,7 +95,7 @@ func init() {
 
 const seededTimerCreate = 283*goarch.IsAmd64 + 85*goarch.IsArm64 // timerfd_create
 
-// seededMachine is what sysinfo says of a node's machine: it has run for an hour, and has half of its 16 GiB.
+// seededMachine is what sysinfo says of a node's machine: it has run for an hour, and half of its 16 GiB are free.
 var seededMachine = Sysinfo_t{Uptime: 3600, Totalram: 16 << 30, Freeram: 8 << 30, Procs: 10, Unit: 1}
 
 // seededMachineCall takes the place of the system calls by which a node would reach the real machine. If done is false,

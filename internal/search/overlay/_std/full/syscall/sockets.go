@@ -63,7 +63,7 @@ func seededIsSocketCall(trap, a1, a2, a3 uintptr) (is bool) {
 	return is && seededMayRunGo()
 }
 
-// seededServeSocket makes such a call. It is nil in a program without package net.
+// seededServeSocket makes a system call on a simulated socket. It is nil in a program without package net.
 //
 //go:linkname seededServeSocket
 var seededServeSocket func(trap, fd, size, flags, length uintptr, data, name, nameSize unsafe.Pointer) (int, Errno)

@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: the system calls that the guard of files judges on Linux, and those by which
-// it asks the kernel.
+// Added to package runtime by windtunnel: the Linux system calls that the guard against writes checks, and the calls
+// with which the guard queries the kernel.
 
 package runtime
 
@@ -23,7 +23,7 @@ const (
 	seededOpenUnnamed   = 0x400000 // __O_TMPFILE
 )
 
-// seededFileCalls has the number 0 for a call that an architecture lacks. Calls with like arguments share a name.
+// seededFileCalls has the number 0 for a call that an architecture lacks. Calls with similar arguments share a name.
 var seededFileCalls = [...]struct {
 	name         string
 	amd64, arm64 uintptr
@@ -91,7 +91,7 @@ func seededOpenFolder(folder, name uintptr) (fd, errno uintptr) {
 	return seededOpenAt(folder, name, seededOpenDirectory)
 }
 
-// seededOpenBehindLink opens the file to which a link leads. The text of a link in /proc may not tell it.
+// seededOpenBehindLink opens the file to which a link leads. The text of a link in /proc may not name that file.
 func seededOpenBehindLink(folder, name uintptr) (fd uintptr, ok bool) {
 	fd, errno := seededOpenAt(folder, name, 0)
 	return fd, errno == 0

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: what the core needs of Linux.
+// Added to package runtime by windtunnel: the Linux parts of the seeded scheduler.
 
 package runtime
 
@@ -28,12 +28,12 @@ func seededCPUTime() int64 {
 	return t.tv_sec*1e9 + t.tv_nsec
 }
 
-// seededThreadText is for the monitor thread: the name of a file in /proc, and then its beginning.
+// seededThreadText is the monitor thread's buffer: first for the name of a file in /proc, and then for its content.
 var seededThreadText [64]byte
 
 // seededSleeps reports whether a thread of this process waits for an event, which another goroutine may have to cause.
-// One that computes, waits for a processor, a disk or the firewall, or is stopped, continues by itself, however slow
-// the machine is. If the system does not tell, the thread counts as one that waits.
+// A thread that computes, waits for a CPU, a disk or the firewall, or is stopped, continues by itself, however slow the
+// machine is. If the system does not tell, the thread counts as waiting.
 func seededSleeps(thread uint64) bool {
 	if stringslite.HasPrefix(seededReadThread(thread, "/wchan\x00"), "seccomp") {
 		return false

@@ -1,4 +1,4 @@
-// Added to package syscall by windtunnel: the guard of files.
+// Added to package syscall by windtunnel: the hook of the guard that keeps a run from changing the user's files.
 
 package syscall
 

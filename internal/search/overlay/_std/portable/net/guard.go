@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// guardOwn has the open sockets that can be reached.
+// guardOwn has this process's open sockets, which are the only sockets that it may reach.
 var guardOwn struct {
 	sync.Mutex
 	sockets []*netFD
@@ -61,7 +61,7 @@ func (fd *netFD) guardHas(address Addr) bool {
 	return to.ip.IsLoopback() && fd.net[len(fd.net)-1] != '6'
 }
 
-// guardSocket returns an error if a new socket must not have its addresses, which may be nil.
+// guardSocket returns an error if a new socket may not have these local and remote addresses. Either may be nil.
 func guardSocket(kind int, own, to sockaddr) error {
 	switch {
 	case !seededIsIsolated():

@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: sockets in memory without descriptors. A test that asks for one needs Linux.
+// Added to package net by windtunnel: sockets in memory without descriptors. Only Linux simulates descriptors.
 
 package net
 
@@ -51,7 +51,7 @@ func (*netFD) memoryDescribe(datagram memoryDatagram, n int, _ []byte) (used, fl
 	return 0, flags
 }
 
-// memoryUnusedSocket opens a real socket. On a machine without IPv6 it has the other family.
+// memoryUnusedSocket opens a real socket. On a machine without IPv6 it falls back to IPv4.
 func memoryUnusedSocket(family, kind int) (memoryHandle, error) {
 	if socket, err := syscall.Socket(family, kind, 0); err == nil {
 		return socket, nil

@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: the guard, which takes the place of the firewall. It ends a process before
-// that does anything by which it could reach a real server without package net.
+// Added to package runtime by windtunnel: the guard, which takes the place of the firewall. It ends a process that is
+// about to do anything by which it could reach a real server without package net.
 
 package runtime
 
@@ -34,7 +34,7 @@ func seededNeedsLinux(why string) {
 	exit(shm.ExitNeedsLinux)
 }
 
-// seededGuardProcess is called before the program starts another one. A simulation could not wait for that.
+// seededGuardProcess is called before the program starts a child process, for which this simulation cannot wait.
 //
 //go:linkname seededGuardProcess
 func seededGuardProcess() {
@@ -67,7 +67,7 @@ func seededGuard(why string) {
 	case isOwn, seededHasPrefix(caller, "net.", "os/user.", "github.com/windtunnel/windtunnel/sim/ops."):
 	case seededIsIsolated():
 		seededNeedsLinux(why)
-	case why == seededStartsProcess, why == seededCallsC: // The guard of files would not see what they change.
+	case why == seededStartsProcess, why == seededCallsC: // The guard against writes would miss their changes.
 		seededRefuse("")
 	}
 }

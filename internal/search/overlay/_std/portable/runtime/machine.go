@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: a run that is no node, and has no disk, run server or children.
+// Added to package runtime by windtunnel: stubs for systems without nodes, simulated disks, run servers or children.
 
 package runtime
 

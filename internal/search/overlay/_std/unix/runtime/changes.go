@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the system calls that the guard of files judges on Linux and macOS.
+// Added to package runtime by windtunnel: the system calls that the guard against writes checks on Linux and macOS.
 
 package runtime
 
@@ -11,13 +11,13 @@ import (
 type seededUse uint8
 
 const (
-	seededAlters   seededUse = iota // its metadata, or gives it a further name
-	seededRewrites                  // its content
-	seededFills                     // its content, and creates it if it is missing
-	seededCreates                   // and fails if it exists
-	seededRemoves                   // or moves it away
-	seededReplaces                  // it is the destination of a renaming
-	seededExposes                   // it and all below it may change under names that the guard does not learn
+	seededAlters   seededUse = iota // changes the file's metadata, or adds a hard link to it
+	seededRewrites                  // changes the file's content
+	seededFills                     // changes the file's content, and creates the file if it is missing
+	seededCreates                   // creates the file, and fails if it exists
+	seededRemoves                   // removes the file, or moves it away
+	seededReplaces                  // replaces the file, as the destination of a rename
+	seededExposes                   // lets the file and all below it change under names that the guard does not see
 )
 
 // A seededOperand names a file that a call changes.
@@ -25,7 +25,7 @@ type seededOperand struct {
 	use     seededUse
 	folder  uintptr // a descriptor, or seededHere
 	name    string  // relative to folder; empty for the file of that descriptor
-	follows bool    // a link at the end of name
+	follows bool    // the call follows a link at the end of name
 }
 
 // seededGuardFileFunction is called on the system stack before a system call, which has the name of its C function. It
@@ -148,9 +148,9 @@ func seededGuardBind(address, size uintptr) (errno uintptr) {
 // seededTargetPaths has the paths of the operands of a call.
 var seededTargetPaths [2][shm.MaxPath]byte
 
-// seededJudge ends the process if a call would change a closed file. A call that would fail anyway is no refusal,
-// because tests make such calls on purpose. seededJudge returns its error, so that the call cannot meet a file that the
-// user creates meanwhile.
+// seededJudge ends the process if a call would change a protected file. A call that would fail anyway is not refused,
+// because tests make such calls on purpose. seededJudge then returns that call's error, and the call is skipped, so
+// that it cannot hit a file that the user creates meanwhile.
 func seededJudge(operands ...seededOperand) (errno uintptr) {
 	lock(&seededGuardState.mu)
 	var targets [len(seededTargetPaths)]seededTarget

@@ -1,5 +1,5 @@
 // Added to package runtime by windtunnel: which file a name reaches. The kernel resolves the folders of the name, and
-// tells the path of the last one. All of this runs on the system stack, under seededGuardState.mu.
+// reports the last folder's path. All of this runs on the system stack, under seededGuardState.mu.
 
 package runtime
 
@@ -28,7 +28,7 @@ type seededTarget struct {
 	isAbove          bool // path is an ancestor of the file, whose own path is too long for the kernel to tell
 }
 
-// seededNames has the name for a system call, and the texts of the last two links.
+// seededNames has buffers for the name in a system call, and for the texts of the last two symbolic links.
 var seededNames struct {
 	argument [shm.MaxPath + 1]byte
 	links    [2][shm.MaxPath]byte
@@ -97,7 +97,7 @@ func seededStep(
 	follows, exists := follows && errno == 0, errno != seededENOENT
 	switch errno {
 	case 0, seededENOENT:
-	case seededEINVAL: // The file is no link. The kernel knows how a folder is spelled, and where ".." leads.
+	case seededEINVAL: // Not a link. Ask the kernel how a folder is spelled, and where ".." leads.
 		if fd, errno := seededOpenFolder(folder, seededArgument(name)); errno == 0 {
 			t = seededTakeTargetOf(buffer, fd)
 			t.isFolder = true
@@ -128,7 +128,7 @@ func seededStep(
 
 // entry returns an entry of a folder, whose path is in buffer.
 func (t seededTarget) entry(buffer *[shm.MaxPath]byte, name string, exists bool) seededTarget {
-	if GOOS == "darwin" && t.path == "/dev/fd" && exists { // Its entries are no links.
+	if GOOS == "darwin" && t.path == "/dev/fd" && exists { // Its entries are not links.
 		fd := uintptr(0)
 		for i := range len(name) {
 			fd = fd*10 + uintptr(name[i]-'0')

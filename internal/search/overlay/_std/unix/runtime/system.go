@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: what the core needs of Linux and macOS alike.
+// Added to package runtime by windtunnel: the parts of the seeded scheduler that Linux and macOS share.
 
 package runtime
 
@@ -48,5 +48,5 @@ func seededMapNamedRun() *shm.Run {
 // seededQuit ends the process with a dump that begins with the goroutine of a thread.
 func seededQuit(mp *m) { signalM(mp, _SIGQUIT) }
 
-// seededIsForeignPoint reports whether an operation is no point, because Linux does not have it.
+// seededIsForeignPoint reports whether an operation is not a scheduling point, because Linux does not have it.
 func seededIsForeignPoint() bool { return false }

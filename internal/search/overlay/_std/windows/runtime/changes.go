@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: the calls of DLLs that the guard of files judges. A handle can change its
-// file only with the rights for which it was opened, so few calls on handles are listed.
+// Added to package runtime by windtunnel: the calls of DLLs that the guard against writes checks. A handle can change
+// its file only with the rights for which it was opened, so few calls on handles are listed.
 
 package runtime
 
@@ -91,7 +91,7 @@ func seededGuardFileFunction(function string, a *[9]uintptr) {
 	}
 }
 
-// seededJudge ends the process if a path is closed. An empty one says that the call reaches no file.
+// seededJudge ends the process if a run may not change a path. An empty path means that the call reaches no file.
 func seededJudge(path string) {
 	if path != "" && !seededZoneOf(path).IsOpen() {
 		seededRefuse(path)

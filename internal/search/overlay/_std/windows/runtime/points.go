@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: the operations that are no points, because Linux does not have them. Failure
-// files count points, and are to replay on every system.
+// Added to package runtime by windtunnel: the operations that are not scheduling points, because Linux does not have
+// them. Failure files count points, and must replay on every system.
 
 package runtime
 
@@ -12,8 +12,8 @@ import (
 type seededOwner uint8
 
 const (
-	seededOfCaller  seededOwner = iota // the code is a part of the operation
-	seededOfWindows                    // it loads a DLL, or keeps buffers for system calls
+	seededOfCaller  seededOwner = iota // the code is part of its caller's operation
+	seededOfWindows                    // the code loads a DLL, or keeps buffers for system calls
 	seededOfProgram
 )
 
@@ -51,7 +51,7 @@ func seededOwnerAt(pc uintptr) seededOwner {
 	return known.owner
 }
 
-// seededIsForeignPoint reports whether the running goroutine's operation exists only on Windows, and so is no point.
+// seededIsForeignPoint reports whether the running goroutine's operation exists only on Windows, and so is skipped.
 //
 //go:noinline
 func seededIsForeignPoint() bool {

@@ -67,7 +67,7 @@ func seededReachWin32(buffer *[shm.MaxPath]byte, wide uintptr, follows bool) str
 	return path
 }
 
-// seededReach returns the path of a name of the kernel, which is relative to the handle root unless that is 0.
+// seededReach returns the path for an NT object name, which is relative to the handle root unless root is 0.
 func seededReach(buffer *[shm.MaxPath]byte, root uintptr, name []uint16, follows bool) string {
 	const invalidName, noName, noPath, badPath = 0xc0000033, 0xc0000034, 0xc000003a, 0xc000003b
 	const deletePending = 0xc0000056
@@ -110,7 +110,7 @@ func seededReach(buffer *[shm.MaxPath]byte, root uintptr, name []uint16, follows
 	return stringslite.TrimSuffix(seededAppendUTF8(buffer, n+1, name[last:]), "/")
 }
 
-// seededIsDevice reports whether a name of the kernel is the null device, the console, a pipe or a socket.
+// seededIsDevice reports whether an NT object name is the null device, the console, a pipe or a socket.
 func seededIsDevice(name []uint16) bool {
 	var wide [24]uint16
 	var narrow [len(wide)]byte

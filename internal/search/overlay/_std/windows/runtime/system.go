@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: what the core needs of Windows.
+// Added to package runtime by windtunnel: the Windows parts of the seeded scheduler.
 
 package runtime
 

@@ -1,4 +1,4 @@
-// Added to package syscall by windtunnel: the points and errors that a seeded test has on Linux.
+// Added to package syscall by windtunnel: the scheduling points and errors that a seeded test has on Linux.
 
 package syscall
 

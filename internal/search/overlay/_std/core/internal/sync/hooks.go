@@ -1,7 +1,7 @@
 // Added to package internal/sync by windtunnel: the atomic types within a sync.Map.
 //
-// Their operations are no points, because their number depends on the hashes of the keys. Package reflect and others
-// have types as keys, whose addresses differ from build to build.
+// Their operations are not scheduling points, because their number depends on the hashes of the keys. Package reflect
+// and others use types as keys, whose addresses differ from build to build.
 
 package sync
 

@@ -14,6 +14,6 @@ func seededHome() string
 // seededMoveHome gives the current user the run's private home folder, if it has one.
 func (u *User) seededMoveHome() {
 	if home := seededHome(); home != "" {
-		u.HomeDir = filepathlite.FromSlash(stringslite.Clone(home)) // The host writes the zones again for the next run.
+		u.HomeDir = filepathlite.FromSlash(stringslite.Clone(home)) // Clone it: the next run reuses that memory.
 	}
 }

@@ -13,16 +13,16 @@ func seededReads(object uintptr)
 //go:linkname seededAddedPoint runtime.seededAddedPoint
 func seededAddedPoint(object uintptr, writes bool)
 
-// SeededValue is a Value whose operations are no points.
+// SeededValue is a Value whose operations are not scheduling points.
 type SeededValue Value
 
-// Load is a point, followed by the original operation.
+// Load is a scheduling point, followed by the original operation.
 func (v *Value) Load() (val any) {
 	seededAddedPoint(uintptr(unsafe.Pointer(v)), false)
 	return (*SeededValue)(v).Load()
 }
 
-// Store is a point, followed by the original operation.
+// Store is a scheduling point, followed by the original operation.
 func (v *Value) Store(val any) {
 	seededAddedPoint(uintptr(unsafe.Pointer(v)), true)
 	(*SeededValue)(v).Store(val)

@@ -48,7 +48,7 @@ static int sleepers;   // the goroutines that sleep in C
 static int64_t latest; // the monotonic time that C code has seen last; 0 until it reads the virtual clock
 static int64_t wall_offset, mono_offset; // from the real clocks to the clocks of C, once is_real is set
 
-// find returns the function of libc. dlsym alone may return the old form of conditions.
+// find returns the function of libc. dlsym alone may return the old version of a pthread_cond function.
 static void *find(const char *name) {
 #ifdef __GLIBC__
 	void *newer = dlvsym(RTLD_NEXT, name, "GLIBC_2.3.2");
@@ -129,7 +129,7 @@ static int64_t real_time(clockid_t clock) {
 	return nanoseconds_of(&now);
 }
 
-// clock_of guesses the clock of a deadline. A condition does not tell its clock, but the two are decades apart.
+// clock_of guesses the clock of a deadline. A pthread_cond_t hides its clock, but the clocks are decades apart.
 static clockid_t clock_of(const struct timespec *deadline) {
 	return nanoseconds_of(deadline) > windtunnel_time.wall / 2 ? CLOCK_REALTIME : CLOCK_MONOTONIC;
 }
@@ -170,7 +170,7 @@ int clock_gettime(clockid_t clock, struct timespec *result) {
 	if (!is_simulated(clock) || !(is_real || is_goroutine())) return REAL(clock_gettime)(clock, result);
 	if (is_real) {
 		note(&windtunnel_time.reads_real_clock);
-		if (latest) clock = is_wall(clock) ? CLOCK_REALTIME : CLOCK_MONOTONIC; // The offsets are for these two.
+		if (latest) clock = is_wall(clock) ? CLOCK_REALTIME : CLOCK_MONOTONIC; // Only these two clocks have offsets.
 		*result = timespec_of(real_time(clock) + offset_of(clock));
 		return 0;
 	}

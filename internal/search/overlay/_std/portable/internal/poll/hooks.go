@@ -1,4 +1,4 @@
-// Added to package poll by windtunnel: the points that opening a file has on Linux.
+// Added to package poll by windtunnel: the scheduling points that opening a file has on Linux.
 
 package poll
 

@@ -1,4 +1,4 @@
-// Added to package poll by windtunnel: reads of pipes. The poller does not know these, so a read would stop all
+// Added to package poll by windtunnel: reads of pipes. The poller does not handle pipes, so a read would stop all
 // goroutines. A seeded test has no children, so only its own writes can end the wait.
 
 package poll
@@ -13,7 +13,7 @@ func seededAwaitPipe(sema *uint32)
 
 var seededPeek = syscall.NewLazyDLL("kernel32.dll").NewProc("PeekNamedPipe")
 
-// seededReaders wait for any pipe. They need no lock, because only one goroutine runs at a time.
+// seededReaders counts the goroutines that wait for any pipe. It needs no lock: only one goroutine runs at a time.
 var seededReaders struct{ count, sema uint32 }
 
 // seededAwaitData returns when a read would not block. The error means that the file has been closed.
