@@ -42,7 +42,7 @@ func TestTheDemoOfTheReadmeFindsItsRace(t *testing.T) {
 	require.NotContains(t, string(listed), "/out/", "the demo has left Go files on which go test ./... fails")
 }
 
-// go test passes if a pattern selects nothing.
+// This test is needed because go test passes even if a pattern selects nothing.
 func TestTheReadmeSelectsScenariosThatExist(t *testing.T) {
 	need.Compiler(t)
 	commands := regexp.MustCompile(`(?m)^go (test ./scenarios -v -run (\S+))`).FindAllStringSubmatch(readme(t), -1)

@@ -16,20 +16,21 @@ import (
 	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
 )
 
-// defaultRedirects is how many redirects User.HTTP follows unless the workflow has a number. It is net/http's.
+// defaultRedirects is how many redirects User.HTTP follows unless the workflow sets a limit. It matches net/http.
 const defaultRedirects = 9
 
 // settings are the keys under http and checks of a workflow, with the values of an iteration. They apply to User.HTTP.
 // Package jobfile warns of the keys that do not.
 type settings struct {
 	load.Target
-	origin string // of the target; only its requests get the workflow's headers
+	origin string // the origin of the target; only requests to it get the workflow's headers
 }
 
 // newSettings returns the settings of a valid target.
 func newSettings(t load.Target) settings {
 	t.Headers = slices.DeleteFunc(slices.Clone(t.Headers), func(h load.Header) bool {
-		return strings.EqualFold(h.Name, "Content-Type") && len(t.Body)+len(t.Uploads) > 0 // of a body that is not sent
+		// This header describes the workflow's body, which is not sent.
+		return strings.EqualFold(h.Name, "Content-Type") && len(t.Body)+len(t.Uploads) > 0
 	})
 	t.Body, t.Uploads, t.Provide = nil, nil, nil
 	s := settings{Target: t}
@@ -72,7 +73,7 @@ var errHeader = errors.New("a header has a character that HTTP does not allow")
 func (s *settings) target(r *http.Request) (t load.Target, err error) {
 	t = s.Target
 	shown := *r.URL
-	shown.User = nil // http.Client has made a header of it
+	shown.User = nil // http.Client has already turned the credentials into a header
 	t.Method, t.URL, t.Redirects = cmp.Or(r.Method, http.MethodGet), shown.String(), 0
 	t.Headers, t.NoKeepAlive = s.headers(r), t.NoKeepAlive || r.Close
 	if r.Body != nil {
@@ -98,7 +99,7 @@ func (s *settings) target(r *http.Request) (t load.Target, err error) {
 	return t, nil
 }
 
-// headers returns the workflow's headers that a request to the target lacks, and then its own.
+// headers returns the workflow's headers that a request to the target lacks, followed by the request's own headers.
 func (s *settings) headers(r *http.Request) (all []load.Header) {
 	hasHost := r.Host != "" && r.Host != r.URL.Host
 	if hasHost {
@@ -129,7 +130,7 @@ func (s *settings) isStream(r *http.Request) bool {
 	return isEvents || r.Header.Get("Upgrade") != ""
 }
 
-// The errors of redirects have the texts of the causes in job files.
+// The errors of redirects have the same texts as the failure causes that job files report.
 var (
 	errTooManyHops = errors.New("too many redirects")
 	errOtherHost   = errors.New("redirect to another host: not followed")
@@ -161,7 +162,8 @@ func originOf(u *url.URL) string {
 	return u.Scheme + "://" + strings.ToLower(u.Hostname()) + ":" + port
 }
 
-// newJar returns a jar that reads dates as a job file's does. After its first use, it is safe for concurrent use.
+// newJar returns a cookie jar that parses dates as the client of job files does. After its first use, the jar is safe
+// for concurrent use.
 func newJar() http.CookieJar {
 	jar := &loadhttp.Jar{}
 	jar.SetCookies(&url.URL{}, nil)

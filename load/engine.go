@@ -73,12 +73,12 @@ type runner struct {
 	client   *loadhttp.Client
 	to       load.RequestRecorder
 	rows     datafile.Rows // nil without a data file
-	sessions []session     // of the users of a closed plan
+	sessions []session     // one for each user, if the plan has a fixed number of users
 	usual    pace
 }
 
-// newRunner returns a runner, whose client must be closed. Functions are their user's own code, so they may connect to
-// any host.
+// newRunner returns a runner, whose client must be closed. Functions are written by whoever runs the worker, so they
+// may connect to any host.
 func newRunner(
 	flying context.Context, env core.Env, function Function, a load.Assignment, to load.RequestRecorder,
 ) *runner {
@@ -90,7 +90,7 @@ func newRunner(
 	return r
 }
 
-// session is what a user of a closed plan keeps from one iteration to the next.
+// session is what a user keeps from one iteration to the next, in a plan with a fixed number of users (a closed plan).
 type session struct {
 	jar   http.CookieJar
 	state any

@@ -64,7 +64,7 @@ func (o *orders) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// The figures of generated job files with logic are compared with the target's log.
+// The test generates job files with control flow, and compares their statistics with the target's log.
 func TestUsersWithLogicAreCountedAsTheTargetSawThem(t *testing.T) {
 	folder := folderWith(t, "users.csv", "name\na\nb\nc\nd\ne\nf\ng\nh\ni\n")
 	rapid.Check(t, func(t *rapid.T) {

@@ -9,15 +9,16 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// limit is the context of a function. It applies the workflow's timeout to what may be a request of another protocol:
-// to the function, and anew to each step, until that uses User.HTTP or a step. Requests of User.HTTP have a timeout of
-// their own, and the time between requests and steps is think time.
+// limit is the context of a function. It applies the workflow's timeout to code that may be making a request in a
+// protocol other than HTTP. The timeout starts for the function, and again for each step, and stops when that function
+// or step uses User.HTTP or begins a step. Requests of User.HTTP have a timeout of their own, and the time between
+// requests and steps is think time.
 //
-// The timeout begins only when the function first consults the context. Until then it could end no call, and would
-// only fail the request that follows a time.Sleep. It then applies to all later steps, because they may wait on a
-// channel or a derived context that the function has kept.
+// The timeout begins only when the function first consults the context. Until then it could end no call, and would only
+// fail the request that follows a time.Sleep. It then applies to all later steps, because they may wait on a channel or
+// a derived context that the function has kept.
 //
-// A context with a deadline cannot do that, because its deadline is fixed.
+// An ordinary context with a deadline cannot do this, because its deadline is fixed.
 type limit struct {
 	context.Context // the iteration's
 
@@ -46,7 +47,8 @@ func newLimit(iteration context.Context, timeout time.Duration) *limit {
 // restart lets the timeout begin again.
 func (l *limit) restart() { l.allow(l.timeout) }
 
-// suspend stops the timeout. A function that hangs still ends after the longest pause and request of a job file.
+// suspend stops the timeout. A function that hangs still ends after the longest pause that a job file allows, plus the
+// timeout.
 func (l *limit) suspend() { l.allow(load.MaxPause + l.timeout) }
 
 func (l *limit) allow(d time.Duration) {
@@ -86,7 +88,7 @@ func (l *limit) consult() context.Context {
 // hasExpired reports whether the function has used up its own time.
 func (l *limit) hasExpired() bool { return errors.Is(l.expiring.Err(), context.DeadlineExceeded) }
 
-// Deadline implements context.Context. There is none during think time.
+// Deadline implements context.Context. There is no deadline during think time.
 func (l *limit) Deadline() (time.Time, bool) {
 	l.consult()
 	l.mu.Lock()

@@ -237,13 +237,14 @@ func TestRequestsAreCountedAsTheServerReceivesThem(t *testing.T) {
 	}
 }
 
-// HTTP.Get uses no context. Without a bound of its own, a target that stalls would hold up the function for ever.
+// HTTP.Get takes no context. Unless the client ends such a request itself, a target that stalls blocks the function
+// forever.
 func TestRequestsWithoutTheContextEndToo(t *testing.T) {
 	stall := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 	server := httptest.NewServer(http.HandlerFunc(stall))
 	defer server.Close()
 	got := run(t, server.URL, 50*time.Millisecond, func(_ context.Context, user *User) error {
-		answer, err := user.HTTP.Get(user.URL("/?key=secret")) //nolint:noctx // that is the point
+		answer, err := user.HTTP.Get(user.URL("/?key=secret")) //nolint:noctx // deliberately without the context
 		if err == nil {
 			answer.Body.Close()
 		}
@@ -326,7 +327,7 @@ func TestOnlyAWorkerOfARunOnOneMachineMaySendEverywhere(t *testing.T) {
 	require.ErrorContains(t, err, "allowed targets")
 }
 
-func TestAFailedRequestHasItsAnswer(t *testing.T) {
+func TestAFailedRequestHasItsResponse(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/pay" {
 			http.Error(w, "no money left", http.StatusPaymentRequired)

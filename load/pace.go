@@ -7,18 +7,19 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// unknownPace is how long a failed iteration lasts while none has succeeded.
+// unknownPace is how long a failed iteration lasts as long as no iteration has succeeded.
 const unknownPace = time.Second
 
-// pace keeps the users of a closed plan from running faster when they fail. A function that returns early skips think
-// times that only its code knows, so the successful iterations are the measure. It is safe for concurrent use.
+// pace keeps the users of a closed plan (a fixed number of users) from running faster when they fail. A function that
+// returns early skips think times that only its code knows, so a failed iteration is padded to the mean duration of the
+// successful iterations. It is safe for concurrent use.
 type pace struct {
 	mu        sync.Mutex
 	successes float64
-	total     float64 // of their times in nanoseconds, which can exceed a time.Duration
+	total     float64 // the total time of the successful iterations in ns, which can overflow a time.Duration
 }
 
-// pauseAfter returns the pause that makes a failed iteration as long as the mean of the successful ones so far.
+// pauseAfter returns the pause that makes a failed iteration as long as the mean of the successful iterations so far.
 func (p *pace) pauseAfter(outcome stats.Outcome, took time.Duration) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()

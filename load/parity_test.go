@@ -28,8 +28,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// runFile runs the workflow with some keys, as a worker gets it. Its files are in folder. f is nil unless it names a
-// function.
+// runFile runs a workflow with the given keys of a job file, as a worker gets it. Its files are in folder. f is nil
+// unless the workflow names a function.
 func runFile(t require.TestingT, folder, target, keys string, f Function) (counted stats.Tally) {
 	job, err := jobfile.Parse(filepath.Join(folder, "job.yaml"),
 		[]byte("{name: a, target: '"+target+"', workflows: [{name: a, "+keys+"}]}"))
@@ -112,8 +112,8 @@ func misbehave(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// journey returns the steps that get some paths, for a job file and as a function. Like many functions, this one does
-// not look at a status, and returns no error of its own.
+// journey returns the steps that get some paths, both for a job file and as a function. Like many users' functions, f
+// does not look at a status, and returns no error of its own.
 func journey(paths []string, onlyFirstFails bool) (text string, f Function) {
 	for i, path := range paths {
 		text += fmt.Sprintf("{name: s%d, http: {url: %s}},", i, path)

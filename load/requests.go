@@ -13,11 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/itinerary"
 )
 
-// requests counts what one iteration sends: each request of User.HTTP, and each step that sends none of these, because
-// it speaks another protocol. If there is neither, the iteration itself is one request.
+// requests counts what one iteration sends: each request of User.HTTP, and each step without such a request, which is
+// assumed to use another protocol. If there is neither, the iteration itself is one request.
 //
-// A request is recorded when the next one begins, or the iteration ends: a function may find out later that a response
-// is wrong, and that is a failure of the request.
+// A request is recorded when the next request begins, or the iteration ends: a function may find out later that a
+// response is wrong, and that is a failure of the request.
 type requests struct {
 	env      core.Env
 	to       load.RequestRecorder
@@ -27,7 +27,7 @@ type requests struct {
 	inFlight sync.WaitGroup // requests of User.HTTP, and their streams
 
 	mu       sync.Mutex    // a function may send requests from several goroutines
-	lag      time.Duration // by which the iteration has started late; 0 once its first request has taken that over
+	lag      time.Duration // how late the iteration has started; 0 once that was added to its first request
 	open     []*exchange   // not recorded yet
 	scopes   []*scope      // the iteration, and then the steps that it is in
 	recorded int
@@ -37,7 +37,7 @@ type requests struct {
 // exchange is one request of User.HTTP, with the redirects that it follows.
 type exchange struct {
 	loadhttp.Answer                // zero until the first response or failure
-	response        *http.Response // the latest one; nil while it is awaited, or if there is none
+	response        *http.Response // the latest response; nil while it is awaited, or if there is none
 	isWaiting       bool
 	scopes          []*scope
 }
@@ -47,7 +47,7 @@ type scope struct {
 	sent    int           // requests of User.HTTP
 	paused  time.Duration // in User.Pause
 	traffic load.Sample
-	last    load.Sample // the first request that has failed, or else the latest one
+	last    load.Sample // the first request that has failed, or else the latest request
 }
 
 func (s *scope) hasFailed() bool { return s.last.Outcome != stats.OK }
@@ -203,8 +203,9 @@ func (r *requests) endStep(name string, s *scope, sample load.Sample) {
 	r.to.Step(name, sample)
 }
 
-// conclude gives a step or an iteration the traffic of its requests, and the outcome of the first that has failed. If
-// only its code has failed, that has found the latest response wrong. Called under the lock.
+// conclude gives a step or an iteration the traffic of its requests, and the outcome of the first request that has
+// failed. If all requests succeeded but the code returned an error, the latest response counts as wrong. Called under
+// the lock.
 func (r *requests) conclude(s *scope, sample *load.Sample) {
 	sum := *s
 	var latest *exchange

@@ -17,8 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// bound is the http.RoundTripper of one iteration. It has each request sent and judged by the client of job files, and
-// gives it up when the iteration ends. That includes requests without the iteration's context, as from HTTP.Get.
+// bound is the http.RoundTripper that is bound to one iteration. It sends and checks each request with the client that
+// job files use, and abandons the request when the iteration ends. That includes requests without the iteration's
+// context, as from HTTP.Get.
 type bound struct {
 	iteration context.Context
 	settings  settings
@@ -71,7 +72,7 @@ func (b *bound) RoundTrip(r *http.Request) (*http.Response, error) {
 		s := &stream{answer.Stream, release}
 		context.AfterFunc(ctx, func() { _ = s.Close() })
 		response.Body = s
-		b.requests.limit.restart() // for another protocol
+		b.requests.limit.restart() // the function may go on to use another protocol
 	default:
 		release()
 	}
@@ -87,7 +88,7 @@ func (b *bound) send(call loadhttp.Call, target load.Target, invalid error) (ans
 		return b.client.Do(call)
 	}
 	if field, is := errors.AsType[*load.FieldError](invalid); is && field.Field == "url" {
-		invalid = errors.New("the URL must have " + field.Want) // its text may have secrets
+		invalid = errors.New("the URL must have " + field.Want) // do not quote the URL, which may have secrets
 	}
 	now := b.requests.env.Now()
 	answer.Sample = load.Sample{
@@ -128,7 +129,7 @@ func responseOf(a *loadhttp.Answer, r *http.Request) *http.Response {
 	return response
 }
 
-// failingReader follows the part of a body that was read.
+// failingReader fails each read. It follows the part of a body that was received, if the rest is missing.
 type failingReader struct{}
 
 func (failingReader) Read([]byte) (int, error) { return 0, errPartOfBody }

@@ -15,12 +15,12 @@ import (
 
 // Function is what one user does in one iteration. Many iterations run at once, each with a user of its own.
 //
-// ctx ends when the load is stopped. It also ends a call of another protocol: a wait on ctx that lasts for the
-// workflow's timeout before the function or step uses User.HTTP or another step. Each request of User.HTTP has that
-// timeout, too. User.Pause and the time between requests and steps are not limited by it.
+// ctx ends when the load is stopped. It also enforces the workflow's timeout for protocols other than HTTP: it ends if
+// the function or a step waits on it for that long before using User.HTTP or beginning another step. Each request of
+// User.HTTP has that timeout, too. User.Pause and the time between requests and steps are not limited by it.
 //
 // With a fixed number of users, an error does not make a user faster. The user then waits until the iteration has
-// lasted as long as the successful ones on average, or for one second while none has succeeded.
+// lasted as long as the successful iterations on average, or for one second if none has succeeded yet.
 type Function func(ctx context.Context, user *User) error
 
 // User is the user of an iteration. Only the goroutine of the iteration may use it. With a rate, each iteration has a
@@ -33,7 +33,8 @@ type User struct {
 	// request has an Upgrade header or accepts text/event-stream. After a redirect to another scheme, host or port, it
 	// does not send headers like Authorization.
 	HTTP *http.Client
-	// State is what the user's last iteration has left here, such as the token of a login. It is nil in the first one.
+	// State is what the user's last iteration has left here, such as the token of a login. It is nil in the user's
+	// first iteration.
 	State any
 
 	base     string

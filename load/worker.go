@@ -33,7 +33,7 @@ type Worker struct {
 	Name      string              // unique in the cluster
 	Manager   string              // host:port of its manager; with standby managers, all of them, as "A,B"
 	Listen    string              // address that the manager can reach; "": a free port of 127.0.0.1
-	Cores     uint32              // cores that it offers; 0: those of the machine
+	Cores     uint32              // cores that it offers; 0: all cores of the machine
 	Functions map[string]Function // by the name that jobs use
 	Log       *slog.Logger        // nil: none. The worker waits for its handler, which must not block.
 	// AllowTargets lists the hosts and networks to which requests and steps of job files may be sent, as

@@ -11,10 +11,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Most steps of a job take a few milliseconds, which a fault at a random time hardly ever hits. An aimed fault follows
-// a fact that a node has noted. This file chooses only the moment: faultKinds has what each fault does.
+// Most steps of a job take a few milliseconds, which a fault at a random time hardly ever hits. An aimed fault instead
+// begins right after a fact, an event that a node has noted in the trace. This file chooses only the moment: faultKinds
+// has what each fault does.
 
-// moment is a kind of fact.
+// moment is a kind of fact that can trigger a fault.
 type moment struct {
 	name    string
 	matches func(core.Event) bool
@@ -42,7 +43,7 @@ func firstMoments() []moment {
 	}
 }
 
-// laterMoments are also steps of the recovery from an earlier fault.
+// laterMoments also include the steps of the recovery from an earlier fault.
 func laterMoments() []moment {
 	return append(firstMoments(), momentOf[fact.Restored]("a job is restored"),
 		momentOf[fact.Adopted]("a job is adopted"), momentOf[fact.Leads]("a manager leads"),
@@ -135,7 +136,7 @@ func (a *aimer) observe(o sim.Observation) {
 // finds new combinations.
 func (a *aimer) reach(f aimedFault, at string) { a.Run.Reached(string(f.kind) + " at: " + at) }
 
-// place is a worker, by the numbers of its datacenter and itself.
+// place identifies a worker by the number of its datacenter, and its number within that datacenter.
 type place struct{ dc, worker int }
 
 // workerNear returns the worker that a fact is about. For other facts, it picks a worker by the step number.

@@ -13,10 +13,11 @@ import (
 )
 
 const (
-	// asNew is the key of a failure in which faults or jobs have left a trace in the cluster.
+	// asNew is the key of the failure in which the cluster is not as good as new: faults or jobs have leaked tasks or
+	// state.
 	asNew    = "as new"
 	wasAsNew = "the cluster was as new"
-	// asNewRetention outlasts the faults of a burst.
+	// asNewRetention is longer than the faults of a burst last.
 	asNewRetention = 12 * time.Second
 )
 
@@ -62,7 +63,8 @@ func (s *Stage) awaitFootprint(env core.Env, before []map[string]int64) {
 }
 
 // footprint returns what can grow or run out: tasks, slices, maps and reservations. It sums over all servers, so that
-// it does not matter which of them leads. The probe job shows what other fields do to the cluster's behavior.
+// it does not matter which of them leads. Other fields are covered by a probe job, which checks that the cluster still
+// works.
 func (s *Stage) footprint() map[string]int64 {
 	sums := map[string]int64{}
 	for node, role := range s.cluster.Roles() { //simvet:allow sums do not depend on the order
@@ -96,13 +98,13 @@ func mayDiffer() []string {
 		// Settings, counters and who leads.
 		"gate.Config", "manager.Config", "worker.Config", "gate.counters", "manager.counters", "worker.counters",
 		"rpc.counters", "worker.requests", "store.Leader", "job.Manager", "job.ManagerProfile",
-		// What only the rules of a role need.
+		// State that only the invariant checks of a role need.
 		"gate.rules", "queue.Rules", "store.rules", "manager.rules", "worker.rules", "rpc.Node.observer",
 		"rpc.Node.traffic",
 		// Memory that is used again.
 		"core.Mailbox.items", "rpc.coders", "len(rpc.calls.slots)", "rpc.calls.free", "manager.Manager.encoded",
 		"worker.Worker.encoded",
-		// Bounded lists that outlast jobs.
+		// Bounded lists that remain after their jobs have expired.
 		"gate.members.before", "gate.term.nextTries", "queue.Queue.turns", "manager.Manager.former",
 		"manager.Manager.idleJobs", "worker.tombstones",
 	}

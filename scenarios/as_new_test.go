@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A name that no longer exists would turn its check off.
+// If a field were renamed, its stale name in reservations would silently turn its check off.
 func TestEachReservationIsUsed(t *testing.T) {
 	t.Parallel()
 	used := map[string]int64{}

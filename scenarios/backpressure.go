@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// backpressureLevels returns the scenarios in which levels rise and fall while something waits.
+// backpressureLevels returns the scenarios in which backpressure levels rise and fall while a push or a report waits.
 func backpressureLevels() []*Scenario {
 	return []*Scenario{staleLevel(), withheldProgress(), slowMerger()}
 }
@@ -49,8 +49,8 @@ func staleLevel() *Scenario {
 	}
 }
 
-// withheldProgress has REJECT withhold the reports that show progress to a gate, for longer than its timeout for
-// stuck workflows.
+// withheldProgress keeps a manager at the backpressure level REJECT, so that the reports that show progress are
+// withheld from the gate for longer than the gate's timeout for stuck workflows.
 func withheldProgress() *Scenario {
 	return &Scenario{
 		ID: "withheld-progress", Family: "backpressure",
@@ -84,7 +84,7 @@ func withheldProgress() *Scenario {
 	}
 }
 
-// phase is a fill and the number of readings that return it.
+// phase is a fill level, from 0 to 1, and the number of readings that return it.
 type phase struct {
 	fill     float64
 	readings int

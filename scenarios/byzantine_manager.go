@@ -216,7 +216,7 @@ func (r *byzantineManager) send(e stats.Entry) {
 	})
 }
 
-// finish reports, as a manager, that all load has completed. The rest of its entries arrive after that.
+// finish reports, as a manager, that all load has completed. The share's remaining entries arrive after that report.
 func (r *byzantineManager) finish(share *byzantineShare) {
 	r.stage.Run.Reached("the rogue was in order to its end")
 	ctx, cancel := rpc.WithTimeout(r.env, r.env.Context(), time.Second)

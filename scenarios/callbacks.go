@@ -39,7 +39,7 @@ func stuckCallbacks() *Scenario {
 					session := s.mustSubmit(env, c, s.localJob("j-"+number(n), 30, lasts))
 					sessions = append(sessions, session)
 				}
-				// Only the first job's subscribers misbehave; both jobs have one that behaves.
+				// Only the first job has subscribers that misbehave. Both jobs also have a well-behaved subscriber.
 				for _, m := range plan {
 					s.subscribe(sessions[0], m.name, m.callbacks(s, env))
 				}

@@ -35,14 +35,14 @@ func cancelWhileHalfOpen(afterFault time.Duration) (took time.Duration, failure 
 	return took, outcome.Failure
 }
 
-// The crash of a machine leaves connections half-open for longer than the crash lasts.
+// The crash of a machine leaves connections half-open, even after the machine has restarted.
 func TestACancelMayWaitForAHalfOpenConnection(t *testing.T) {
 	took, failure := cancelWhileHalfOpen(5 * time.Second)
 	require.Nil(t, failure)
 	require.Greater(t, took, 4*time.Second, "the connection has delayed the cancel")
 }
 
-func TestALossLongAfterTheLastFaultExcusesNoLoad(t *testing.T) {
+func TestALossLongAfterTheLastFaultIsNotExcused(t *testing.T) {
 	_, failure := cancelWhileHalfOpen(30 * time.Second) // The cluster must have settled after 28 s.
 	require.NotNil(t, failure)
 	require.Equal(t, invariant.OneOutcome, failure.Key)

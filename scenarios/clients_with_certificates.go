@@ -18,7 +18,7 @@ func clientsWithCertificates() []*Scenario {
 	return []*Scenario{clientFloods(), gatesKnowOwners()}
 }
 
-// clientFloods has the first client submit jobs without end, and the others one now and then.
+// clientFloods has the first client submit jobs without end, while the other clients submit a job now and then.
 func clientFloods() *Scenario {
 	return &Scenario{
 		ID: "client-floods", Family: priorityFamily, InWorld: true,

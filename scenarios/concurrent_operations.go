@@ -41,8 +41,8 @@ func sameJobsAtOnce() *Scenario {
 	}
 }
 
-// clientsGiveUp has clients that give up before their only call may be answered, so that only the gate knows
-// whether it took effect.
+// clientsGiveUp has clients that may give up before their only call gets a response, so that only the gate knows
+// whether the call took effect.
 func clientsGiveUp() *Scenario {
 	return &Scenario{
 		ID: "clients-give-up", Family: "idempotent submission and retry storms",

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// controlPlaneAway returns the scenarios in which datacenters with several managers have no gate for longer than load
-// may run without one.
+// controlPlaneAway returns the scenarios in which datacenters with several managers lose their gate for longer than
+// load may run without a gate.
 func controlPlaneAway() []*Scenario {
 	return []*Scenario{managersWithoutAGate(), jobEndsWithAFullDisk()}
 }
@@ -51,7 +51,7 @@ func managersWithoutAGate() *Scenario {
 	}
 }
 
-// measuredWithoutControl runs a job while something keeps the gates from answering for a time.
+// measuredWithoutControl runs a job while something keeps the gates from responding for a time.
 func measuredWithoutControl(interrupt func(s *Stage, env core.Env, away time.Duration)) func(*Stage) {
 	return func(s *Stage) {
 		s.Client(0, func(env core.Env, c *client.Client) {

@@ -14,13 +14,12 @@ import (
 
 const dependencyFamily = "dependencies and context passing between workflows"
 
-// dependencies returns the scenarios of workflows that depend on others.
+// dependencies returns the scenarios of workflows that depend on other workflows.
 func dependencies() []*Scenario {
 	return []*Scenario{dependentWorkflows(), dependentLacksDatacenter()}
 }
 
-// chain returns a job of n workflows, each of which waits for the one before it and uses the values that it
-// provided.
+// chain returns a job of n workflows, each of which waits for its predecessor and uses the values that it provided.
 func (s *Stage) chain(name string, n int) protocol.JobSpec {
 	spec := s.job(name, 30, time.Second)
 	first := spec.Workflows[0]

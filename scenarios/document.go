@@ -189,7 +189,7 @@ func (sc *Scenario) describe(mutants func(id string) []string) string {
 	return text
 }
 
-// mostFrequent returns at most n names, each once: those that occur most often.
+// mostFrequent returns the n names that occur most often, without duplicates.
 func mostFrequent(names []string, n int) []string {
 	counts := map[string]int{}
 	for _, name := range names {

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// settled is the key of a failure in which the cluster is not where it would be without faults.
+// settled is the key of a failure in which the cluster does not return to the state that it would have without faults.
 const settled = "settled"
 
 // endBySettling gives a simulated run its ending. After the scenario's workload, the faults stop, the cluster must

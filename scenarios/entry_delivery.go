@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// entryDelivery returns the scenarios of entries on their way from workers to the gate, and of marks on their way
-// back.
+// entryDelivery returns the scenarios of entries on their way from workers to the gate, and of marks (acknowledgements)
+// on their way back.
 func entryDelivery() []*Scenario {
 	return []*Scenario{nameTakenWhileCutOff()}
 }
@@ -30,7 +30,7 @@ func (s *Stage) inSmallWindows(name string, duration time.Duration) protocol.Job
 	return spec
 }
 
-// nameTakenWhileCutOff has two sessions under one worker's name; the older worker does not know of the newer one.
+// nameTakenWhileCutOff has two sessions under one worker's name; the first worker does not know of the second.
 func nameTakenWhileCutOff() *Scenario {
 	return &Scenario{
 		ID: "name-taken-while-cut-off", Family: "fencing and zombies",

@@ -70,7 +70,7 @@ func sharedCore() *Scenario {
 	}
 }
 
-// sharingJob returns a job with a workflow of a second and a longer one, in either order.
+// sharingJob returns a job with a workflow that lasts a second and a longer workflow, in either order.
 func (s *Stage) sharingJob(longer time.Duration) protocol.JobSpec {
 	spec := s.job("first", 5, time.Second)
 	long := spec.Workflows[0]

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// FuzzScenarios lets go test -fuzz choose scenarios and their schedules. `windtunnel replay` takes what it finds.
+// FuzzScenarios lets go test -fuzz choose scenarios and their schedules. Replay its failures with `windtunnel replay`.
 func FuzzScenarios(f *testing.F) {
 	var suite []simtest.Scenario
 	for _, s := range scenarios.All() {

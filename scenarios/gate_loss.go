@@ -16,8 +16,8 @@ import (
 
 const gateTimeout = 2 * time.Second
 
-// gateLoss returns the scenarios of load whose gate does not answer, and of managers and workers that are
-// configured with different times.
+// gateLoss returns the scenarios of load whose gate does not respond, and of managers and workers that are configured
+// with different timeouts.
 func gateLoss() []*Scenario {
 	return []*Scenario{gateBackInTheLastMoment(), timesDiffer(), sameName()}
 }
@@ -28,7 +28,7 @@ func shortGateTimeout(s *Stage, dc int, c *manager.Config) {
 	c.GateTimeout = gateTimeout
 }
 
-// gateBackInTheLastMoment pauses the gate for about as long as load may run without it, twice.
+// gateBackInTheLastMoment pauses the gate twice, each time for about as long as load may run without a gate.
 func gateBackInTheLastMoment() *Scenario {
 	return &Scenario{
 		ID: "gate-back-in-the-last-moment", Family: failoverFamily, InWorld: true,
@@ -82,7 +82,7 @@ func (s *Stage) delayHeartbeatReplies() {
 	})
 }
 
-// timesDiffer has workers with the default times, and a manager whose times change when it restarts.
+// timesDiffer has workers with the default timeouts, and a manager whose timeouts change when it restarts.
 func timesDiffer() *Scenario {
 	return &Scenario{
 		ID: "times-differ", Family: "fencing and zombies",

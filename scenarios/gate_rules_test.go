@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// stateOf returns a settable field of the leading gate's term. Of a slice on the path, it takes the first element.
+// stateOf returns a settable field of the leading gate's term. If the path crosses a slice, it takes the first element.
 func stateOf(s *Stage, path ...string) reflect.Value {
 	v := reflect.ValueOf(s.cluster.Roles()[cmp.Or(s.audit.Leader().Node, topo.Gate)])
 	for _, name := range append([]string{"term"}, path...) {

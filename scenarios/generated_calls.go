@@ -30,7 +30,7 @@ const (
 	recoveryAt = 3500 * time.Millisecond // By then, a run has met the targets that need no fault.
 )
 
-// The fates of a message.
+// What can happen to a message.
 const (
 	isLost       = "is lost"
 	isDelayed    = "is delayed"
@@ -127,7 +127,8 @@ func (r *callsRun) startFaults() {
 	r.Client(1, r.visit)
 }
 
-// hits reports whether the next fault of a sort comes at a target. label names the target in failure files.
+// hits reports whether the next fault of the candidates c is injected at a target. label names the target in failure
+// files.
 func (r *callsRun) hits(c *candidates, target, label string) bool {
 	faults := 1 + r.number + r.callFaults
 	if r.audit.Settling || c.seenBy[target] == faults {

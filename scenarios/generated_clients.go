@@ -31,7 +31,7 @@ type generatedRun struct {
 	// counts are how many jobs a client may submit, and idle how long it waits before the first.
 	counts []int
 	idle   time.Duration
-	// overloads is the number of faults that have the managers reject entries at the moment.
+	// overloads is the number of active faults that make the managers reject entries.
 	overloads int
 	// moments are additional kinds of facts that may trigger aimed faults.
 	moments []moment
@@ -45,7 +45,7 @@ type generatedRun struct {
 	slowBegin time.Duration
 	// durations and margins are as in generate.NewJobs.
 	durations, margins []time.Duration
-	// unattended makes the gate cancel jobs that no client follows, and clients leave some alone.
+	// unattended makes the gate cancel jobs that no client follows, and makes clients leave some jobs unfollowed.
 	unattended bool
 	// faults injects the faults of the script; it may be nil.
 	faults func(env core.Env)
@@ -157,7 +157,7 @@ func (a *generatedClient) reachRefusal(err error) {
 	}
 }
 
-// actNow has the client that has submitted the last job take one of some actions on it.
+// actNow makes the client that has submitted the last job take one of the given actions on that job.
 func (g *generatedRun) actNow(label string, actions ...action) {
 	if len(g.known) == 0 {
 		return
@@ -172,8 +172,8 @@ func (g *generatedRun) actNow(label string, actions ...action) {
 	})
 }
 
-// submitDuringFailovers has the first client submit another job whenever a manager or a gate has taken over, or a
-// manager has found a new gate, up to maxLateJobs in a run.
+// submitDuringFailovers has the first client submit another job after each failover of a manager or a gate, and
+// whenever a manager has found a new gate, up to maxLateJobs in a run.
 func (s *Stage) submitDuringFailovers() {
 	const ms, maxLateJobs = time.Millisecond, 3
 	g, late := s.generated, 0

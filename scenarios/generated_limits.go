@@ -18,8 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// The other generated scenarios leave the cluster ample time and memory, and heal every fault soon. These draw the
-// opposite.
+// The other generated scenarios leave the cluster ample time and memory, and heal every fault soon. The scenarios of
+// this file draw tight deadlines, small buffers and long outages.
 
 func generatedTightDeadlines() *Scenario {
 	return &Scenario{

@@ -23,7 +23,7 @@ import (
 
 const (
 	shortJob, longJob = time.Second, 5 * time.Minute
-	// promptly is how long a settled cluster may take for a short job, or to end a cancelled one.
+	// promptly is how long a settled cluster may take for a short job, or to end a cancelled job.
 	promptly = shortJob + 1500*time.Millisecond
 	// quickGateTimeout is longer than the cluster takes to settle, so that retries recover before this timeout fires.
 	quickGateTimeout = 7 * time.Second

@@ -82,7 +82,8 @@ func generatedRecovery() *Scenario {
 	}
 }
 
-// generatedSuccessors is generatedRecovery for the few milliseconds in which an attempt gets its successor.
+// generatedSuccessors is like generatedRecovery, but aims its faults at the few milliseconds in which an attempt gets
+// its successor.
 func generatedSuccessors() *Scenario {
 	return &Scenario{
 		ID: "generated-successors", InWorld: true, Usual: true,

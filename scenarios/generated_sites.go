@@ -151,8 +151,8 @@ func (b *burst) begin(at, after time.Duration, first faultName) {
 	faults := sim.SiteFaults{
 		StartAfter: at + after, Until: b.until, MaxDelay: siteDelay,
 		OneIn: check.Draw(b.Run, "sites for each fault", 24, 12, 36),
-		// The scripted engines get no faults, because they stand for the target. Nor do the ledger and the election: if
-		// a lease expired, invariants would attribute the facts of a gate's delayed task to its next term.
+		// The scripted engines get no faults, because they stand for the target. The ledger and the election get none
+		// either: if a lease expired, invariants would attribute the facts of a gate's delayed task to its next term.
 		Except:    []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
 		NeverFull: []string{"(*Manager).flush", "(*Worker).report", "(*term).restoreJob"},
 		Injected: func(string) {
@@ -189,7 +189,7 @@ func (b *burst) slowDisk() {
 	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(""))
 }
 
-// cause causes a change near a node.
+// cause injects a change of the cluster, a fault of the given kind, near a node.
 func (b *burst) cause(kind faultName, node string) {
 	if b.number == maxChanges || kind == "" {
 		return

@@ -225,8 +225,8 @@ func footprintOf(s *Stage) footprint {
 	return f
 }
 
-// floorOf returns the least of each figure. A round may end just before a role forgets a job, which raises one
-// footprint, but a leak raises all of them.
+// floorOf returns the minimum of each figure over some footprints. A round may end just before a role forgets a job,
+// which raises one footprint, but a leak raises all of them.
 func floorOf(prints []footprint) footprint {
 	floor := footprint{heap: prints[0].heap, kept: maps.Clone(prints[0].kept)}
 	for _, f := range prints[1:] {

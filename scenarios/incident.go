@@ -40,7 +40,8 @@ func FromIncident(name string, data []byte) (*Scenario, error) {
 		return nil, fmt.Errorf("%s: damaged: no gate accepts its job: %w", name, err)
 	}
 	return &Scenario{
-		// Like its stored failures, the search looks for the symptom that the user saw, and not for broken rules.
+		// The search looks for the symptom that the user saw, and not for broken core.Rules, as its stored failures
+		// did.
 		ignoresRules: true,
 
 		ID: in.ID(), Family: "incidents", Line: "what has happened to a real job", InWorld: true, Usual: true,
@@ -87,7 +88,8 @@ func (r *incidentRun) attemptOf(stream stats.Stream) *latestAttempt {
 	return nil
 }
 
-// incidentRetention stands for the ten minutes of a real cluster: it outlasts an outage of a script.
+// incidentRetention stands for the ten minutes of retention in a real cluster: it is longer than any outage of a
+// script.
 const incidentRetention = 90 * time.Second
 
 // newIncidentRun gives a stage the cluster of a script.
@@ -107,7 +109,7 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	}
 	s.Shape.Manager = func(_ *Stage, dc int, c *manager.Config) {
 		c.Heartbeat, c.Dead, c.Grace, c.GateTimeout = script.Heartbeat, script.Dead, script.Grace, script.GateTimeout
-		c.Suspected = 0 // 0 derives the timeout from the others, as the command does
+		c.Suspected = 0 // 0 derives this timeout from the other timeouts, as the command does
 		if dc == 0 && slices.ContainsFunc(script.Faults, incidents.Fault.IsLevel) {
 			c.ExtraFill = func() float64 { return slices.Max(append([]float64{0}, r.fills...)) }
 		}
@@ -215,7 +217,7 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 	}
 }
 
-// judge records how the simulated job compares with the real one.
+// judge records how the simulated job compares with the real job.
 func (r *incidentRun) judge(state protocol.JobState, elapsed time.Duration, record *incident.Record) {
 	r.Run.Reached(r.script.Judge(state, elapsed, record))
 	if record != nil {
@@ -250,7 +252,7 @@ func (r *incidentRun) judgeWithoutGate(env core.Env, session *client.Session) {
 }
 
 // checkEndsSoon requires that a job does not wait for its deadline once the gate has all entries, and every node that
-// has to report an end is there. The reference model requires that only of short outages of single nodes.
+// has to report an end is up. The reference model requires the same only after short outages of single nodes.
 func (r *incidentRun) checkEndsSoon() {
 	isGone := func(f incidents.Fault) bool { return f.Permanent && !f.OfWorker() || f.Kind == incident.GateLost }
 	if r.endedAt != 0 || len(r.attempts) == 0 || slices.ContainsFunc(r.script.Faults, isGone) {

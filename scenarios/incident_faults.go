@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// A gate knows the time of a fault only to about a heartbeat, and cannot tell a crash from a pause or a partition. Each
-// run draws these. By default a fault is as it was recorded.
+// A gate knows the time of a fault only to about a heartbeat, and cannot tell a crash from a pause or a partition. So
+// each run draws the exact time and the kind of each fault. By default a fault is as it was recorded.
 
 // incidentReconnect is how long nodes with default settings take to reconnect to a restarted node.
 const incidentReconnect = 9 * time.Second
@@ -110,7 +110,8 @@ func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter 
 	}
 }
 
-// takeDown is Stage.restart, but a node that has shut down for good also closes its connections, as a process does.
+// takeDown is like Stage.restart, but a node that has shut down for good also closes its connections, as a process
+// does.
 func (r *incidentRun) takeDown(name string, leaves bool, down time.Duration, healed func()) {
 	r.restart(name, leaves, down, func() {
 		if node := r.World.Node(name); down == forGood && !node.HasTasks() {
@@ -173,7 +174,7 @@ func (r *incidentRun) raiseLevel(level incident.Kind, lasts time.Duration) {
 	})
 }
 
-// request does what a client did. The checks judge the response.
+// request repeats a client's request from the incident. The checks judge the response.
 func (r *incidentRun) request(env core.Env, kind incident.Kind, label string) {
 	change := protocol.Change{Job: r.job}
 	switch kind {

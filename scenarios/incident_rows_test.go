@@ -21,8 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// outage is something that happens to a job in a cluster with the default timeouts. It uses nothing of the scripts of
-// incidents, so it is as foreign to them as a real outage.
+// outage is something that happens to a job in a cluster with the default timeouts. It shares no code with the scripts
+// of incidents, so it tests them as independently as a real outage would.
 type outage struct {
 	row, name string
 	shape     Shape         // by default, one datacenter with two workers
@@ -33,7 +33,7 @@ type outage struct {
 	asks      bool          // the record is from `status --incident` right afterwards, and not from the result
 
 	outcome string
-	events  []dated // all of the record
+	events  []dated // all events that the record must have
 }
 
 // dated is an event with its times in seconds since the job was accepted. They may be off by a heartbeat or two.
@@ -208,7 +208,7 @@ func gateOutages() []outage {
 	}}
 }
 
-// otherOutages are in no row of the manual's table.
+// otherOutages returns the outages that the manual's table "When something fails" does not list.
 func otherOutages() []outage {
 	const s = time.Second
 	return []outage{{

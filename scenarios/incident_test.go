@@ -68,7 +68,8 @@ func checkRecord(t *testing.T, r incident.Record, o simtest.Options) {
 	simtest.CheckWith(t, o, s.Play)
 }
 
-// The simulated gate must record the event from which a fault was made. That tests both directions.
+// The simulated gate must record the event from which a fault was made. That tests both the conversion of an event to a
+// fault, and the recording of a fault as an event.
 func TestEachEventOfAnIncidentRecursInItsRuns(t *testing.T) {
 	need.Long(t)
 	for _, kind := range injectedKinds {
@@ -103,7 +104,8 @@ func TestAGateThatReturnsAfterItsClientGaveUpRaisesNoAlarm(t *testing.T) {
 	checkRecord(t, r, simtest.Options{Seeds: 4})
 }
 
-// The second event comes during the first one. Below the level full, it is always a cancel.
+// The second event comes during the first event. Below the test level "full", the second event is always a
+// cancellation.
 func TestPairsOfEventsPass(t *testing.T) {
 	need.Long(t)
 	base := uint64(0)

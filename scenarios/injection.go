@@ -17,7 +17,7 @@ import (
 type injection struct {
 	*Stage
 	fault
-	aimer                 *aimer // nil for the fault of a plan
+	aimer                 *aimer // nil for a fault that a plan has scheduled
 	gate, manager, worker string
 }
 
@@ -60,7 +60,7 @@ func (i *injection) label() string {
 	return i.aimer.label()
 }
 
-// begin is aimer.begin. The outages of a plan are in its history instead.
+// begin calls aimer.begin for an aimed fault. The outages of a plan are recorded in the plan's history instead.
 func (i *injection) begin(worker string) (healed func()) {
 	if i.aimer == nil {
 		return func() {}
@@ -78,7 +78,7 @@ func (i *injection) lasting(begin, end func()) {
 	})
 }
 
-// pause pauses a node. It resumes only the process that it has paused, and none that another fault holds.
+// pause pauses a node. It resumes only the process that it has paused, not one that another fault had paused.
 func (i *injection) pause(name string) {
 	node := i.World.Node(name)
 	wasRunning, incarnation := node.Up() && !node.Paused(), node.Incarnation()
@@ -138,7 +138,8 @@ func (i *injection) crashPeer(name string) {
 	}
 }
 
-// holdFor stalls links for a time. World.Release would end the holds of other faults, too, so it counts them.
+// holdFor stalls links for a time. World.Release would end the holds of other faults, too, so holdFor counts the holds
+// of each link.
 func (s *Stage) holdFor(lasts time.Duration, healed func(), links ...sim.Link) {
 	for _, link := range links {
 		s.World.Hold(link)
@@ -172,7 +173,7 @@ func (i *injection) drawLink() sim.Link {
 		sim.Link{From: i.worker, To: i.manager}, sim.Link{From: i.gate, To: topo.Client(0)})
 }
 
-// delayClass has all messages of one class take longer than the others.
+// delayClass delays all messages of one class, so that other messages overtake them.
 func (i *injection) delayClass() {
 	const by = 400 * time.Millisecond
 	class := check.Draw(i.Run, i.label()+" delays", core.Normal, core.Normal, core.Low, core.High)
@@ -180,8 +181,8 @@ func (i *injection) delayClass() {
 	i.addRule("late class", i.lasts+by, "", sim.DeliverAfter(by/2), func(p sim.Packet) bool { return p.Class == class })
 }
 
-// loseMethod drops the messages that are like the one that was hit. Messages of other methods thus overtake all their
-// retries.
+// loseMethod drops all messages with the same method as the message that was hit. Messages of other methods thus
+// overtake all their retries.
 func (i *injection) loseMethod() {
 	kinds, method, to := invariant.MessageKinds{}, i.aimer.method, i.aimer.link.To
 	i.World.TraceFault("each " + method + " to " + to + " is lost for " + i.lasts.String())

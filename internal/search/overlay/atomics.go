@@ -29,7 +29,7 @@ func atomics(text []byte) ([]byte, error) {
 	return []byte(strings.Join(lines, "")), nil
 }
 
-// innerAtomics gives sync.Map the atomic types of _std/core/internal/sync, which are no points.
+// innerAtomics gives sync.Map the atomic types of _std/core/internal/sync, whose operations are not points.
 func innerAtomics(text []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, []byte("atomic."), []byte("seeded")), nil
 }
@@ -46,8 +46,9 @@ func atomicPoint(operation, variable string) string {
 // pointPrefix is what the names of atomicFunctions begin with.
 const pointPrefix = "Seeded"
 
-// atomicFunctions returns a file for package atomic. It has a function such as SeededLoadInt32 for each one such as
-// LoadInt32, that is a point and calls it. The compiler replaces calls of LoadInt32 itself by instructions.
+// atomicFunctions returns a source file for package atomic. For each function such as LoadInt32, the file has a wrapper
+// such as SeededLoadInt32, which is a point and then calls the function. LoadInt32 itself cannot be patched, because
+// the compiler replaces its calls with instructions.
 func atomicFunctions(library fs.FS) ([]byte, error) {
 	const head = `// Added to package atomic by windtunnel: its functions as points of the schedule.
 

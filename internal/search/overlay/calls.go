@@ -25,8 +25,8 @@ import (
 var atomicFunction = regexp.MustCompile(
 	`^(Load|Store|Add|And|Or|Swap|CompareAndSwap)(Int32|Int64|Uint32|Uint64|Uintptr|Pointer)$`)
 
-// withPoints returns the file text with each function of sync/atomic replaced by the one of atomicFunctions, which is a
-// point of the schedule. It returns nil if there is none. Lines stay as they are.
+// withPoints returns the file text with each function of sync/atomic replaced by its wrapper from atomicFunctions,
+// which is a point of the schedule. It returns nil if the file uses no such function. Line numbers do not change.
 func withPoints(text []byte) []byte {
 	if !bytes.Contains(text, []byte("sync/atomic")) {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
-// listedPackage is what go list -deps says of a package. It lists each after its imports.
+// listedPackage is what go list -deps says of a package. The command lists each package after its imports.
 type listedPackage struct {
 	Dir, ImportPath, Name                  string
 	Standard, DepOnly                      bool

@@ -9,8 +9,8 @@
 // with loopback connections in memory. The order in which goroutines run, random numbers, the order of maps and the
 // clock follow from the Run alone, so it can be repeated exactly.
 //
-// A schedule is a list of delays. Without any, goroutines run first come, first served. A Delay holds one goroutine
-// back at one of its points: the operations by which goroutines synchronise, such as those on channels, locks and
+// A schedule is a list of delays. Without any, goroutines run first come, first served. A Delay preempts one goroutine
+// at one of its points: the operations by which goroutines synchronise, such as those on channels, locks and
 // atomics. The goroutine continues when no other can run. A Strategy draws delays from a seed.
 //
 // The folder _std has the Go files that are added to the standard library. The folder patches has the edits by which

@@ -17,8 +17,8 @@ type Guest struct {
 	Warnings []string
 }
 
-// Segment is what a connection of a Guest has carried at one moment. One without data is the end of the connection, as
-// the server notices it.
+// Segment is what a connection of a Guest has carried at one moment. A segment without data is the end of the
+// connection, as the server notices it.
 type Segment struct {
 	Conn   uint64
 	Client string // the node

@@ -32,7 +32,8 @@ func checkLibrary(packages []listedPackage) error {
 }
 
 func (p listedPackage) isOldLibrary() bool {
-	// A folder has no version, so its contents decide. Only libraries that announce no protocol have the first package.
+	// A folder has no version, so its contents decide. Only libraries that announce no protocol version have the
+	// package internal/program.
 	if p.ImportPath == ownModule+"/internal/program" ||
 		p.ImportPath == ownModule+"/sim" && !slices.Contains(p.GoFiles, lastReleaseFile) {
 		return true

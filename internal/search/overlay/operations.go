@@ -71,8 +71,8 @@ func readOperations(memory *os.File, result *Result) error {
 	return nil
 }
 
-// addPaths merges each entry of the action shm.NamesPaths into the entries of its point. Those get a stack of their own
-// with the paths. The numbers of such stacks begin at unused.
+// addPaths merges each entry with the action shm.NamesPaths into the other entries of its point, which get a new stack
+// that includes the paths. The new stacks are numbered from unused.
 func addPaths(result *Result, unused uint32) {
 	latest, numbers := map[uint32]shm.Operation{}, map[[2]uint32]uint32{} // by goroutine, and by stack and text
 	for i, o := range result.Operations {

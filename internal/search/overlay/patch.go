@@ -200,8 +200,8 @@ func patched(library fs.FS, release int, parts []string) (map[string][]byte, err
 	return files, err
 }
 
-// shmHome is the package of the standard library that the files of package shm join. An overlay cannot add a package
-// to Go 1.25. This one has only constants, and every other one may import it.
+// shmHome is the package of the standard library to which the files of package shm are added, because an overlay cannot
+// add a package to Go 1.25. It has only constants, and every other package may import it.
 const shmHome = "internal/goos"
 
 // addedFiles returns the files of some parts of _std and of package shm, by name below GOROOT/src:

@@ -25,8 +25,8 @@ func decodePoints(points []shm.Point) []Taken {
 	return taken
 }
 
-// ParseStack reads a stack that a process has written for the one that started it: a line a function, with a tab before
-// its place.
+// ParseStack reads a stack that a process has written for its parent. Each line has a function name, a tab, and the
+// source position.
 func ParseStack(text string) []Frame {
 	return parseStack(strings.Split(strings.Trim(text, "\n"), "\n"))
 }

@@ -68,7 +68,7 @@ func mustPass(t *testing.T, run overlay.Run) overlay.Result {
 	return result
 }
 
-// It fails when a release of Go adds an operation.
+// This test fails when a release of Go adds a synchronisation operation.
 func TestEachOperationIsAPoint(t *testing.T) {
 	run := buildPrograms(t)
 	run.Test, run.Describe = "^TestCallsEachOperation$", true

@@ -54,7 +54,7 @@ func (r Run) checkSockets() error {
 // limit returns a context that ends when the process has used up its Timeout. With IgnoresLoad, it wraps r.Started to
 // begin metering the process.
 func (r *Run) limit(ctx context.Context, meter *group.Meter) (context.Context, context.CancelFunc) {
-	const minMetered = 250 * time.Millisecond // The kernel counts CPU time too coarsely for less.
+	const minMetered = 250 * time.Millisecond // The kernel counts CPU time too coarsely for a shorter timeout.
 	timeout, started := cmp.Or(r.Timeout, defaultTimeout), r.Started
 	if !r.IgnoresLoad || timeout < minMetered {
 		return context.WithTimeout(ctx, timeout)

@@ -30,7 +30,7 @@ func buildPrograms(t *testing.T, tags ...string) overlay.Run {
 	return buildPackage(t, ".", tags...)
 }
 
-// buildPackage does the same for a package below that folder.
+// buildPackage is like buildPrograms for a package below testdata/programs.
 func buildPackage(t *testing.T, name string, tags ...string) overlay.Run {
 	t.Helper()
 	need.Compiler(t)
@@ -111,7 +111,7 @@ func TestDelaysApplyAfterOtherInitialisation(t *testing.T) {
 }
 
 // Reports name lines, and sleeps are inserted into files, whatever GOFLAGS says.
-func TestStacksHaveTheFilesOfTheMachine(t *testing.T) {
+func TestStacksHaveFullFilePaths(t *testing.T) {
 	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -trimpath")
 	run := buildPrograms(t)
 	run.Test, run.Describe = "^TestLosesUpdate$", true
@@ -264,8 +264,8 @@ func TestOthersRunOnlyDuringSystemCallsThatWait(t *testing.T) {
 	}
 }
 
-// A goroutine is held back until no other can run. Those that poll can always run.
-func TestPollingKeepsNoTestFromItsEnd(t *testing.T) {
+// A delayed goroutine waits until no other goroutine can run, but a goroutine that polls can always run.
+func TestPollingDoesNotStarveADelayedGoroutine(t *testing.T) {
 	run := buildPrograms(t)
 	run.Test, run.MaxSteps = "^TestPolls$", 1e6
 	for seed := range uint64(10) {
@@ -300,8 +300,8 @@ func TestProgramsForArm64(t *testing.T) {
 	require.Equal(t, first.Hash, again.Hash)
 }
 
-// Without a Run, a binary that was built with an overlay is an ordinary one. What tests expect of connections in memory
-// is what the system does.
+// Without a Run, a binary that was built with an overlay behaves as usual. So this test shows that real connections do
+// what the test programs expect of connections in memory.
 func TestProgramsRunAsUsualWithoutASchedule(t *testing.T) {
 	run := buildPrograms(t)
 	command := exec.CommandContext(t.Context(), run.Binary, "-test.v", "-test.run",
@@ -313,8 +313,8 @@ func TestProgramsRunAsUsualWithoutASchedule(t *testing.T) {
 	require.NoError(t, err, "%s", out)
 }
 
-// The figures of performance.md: processor time from start to end. Each test runs alternately as usual and under
-// a schedule.
+// This test measures the figures of performance.md: CPU time from start to end. Each program runs alternately as usual
+// and under a schedule.
 func TestCost(t *testing.T) {
 	need.Full(t)
 	run := buildPrograms(t)
@@ -345,7 +345,7 @@ func TestCost(t *testing.T) {
 	}
 }
 
-// usedByChildren returns the processor time of all processes that this one has started and that have ended.
+// usedByChildren returns the CPU time of all child processes that have ended.
 func usedByChildren(t *testing.T) time.Duration {
 	t.Helper()
 	var used syscall.Rusage

@@ -8,9 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// RedrawDelays changes the schedule of a process that has started: from now on, it has the delays of the run's
-// DelaySeed and Strategy, and none of those that it was given. test is the command that Prepare has seen. The process
-// must wait meanwhile, as a node does between its windows.
+// RedrawDelays changes the schedule of a running process: from now on, its delays are drawn from the run's DelaySeed
+// and Strategy, and the delays that it was given are dropped. test is the command that was passed to Run.Prepare. The
+// process must be paused meanwhile, as a node is between two windows of virtual time.
 func (r Run) RedrawDelays(test *exec.Cmd) error {
 	var s *shm.Schedule // the schedule is at the start of the shared memory
 	for offset, value := range map[uintptr]uint64{

@@ -27,7 +27,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// A Delay holds a goroutine back at one of its points, or at all of them.
+// A Delay preempts a goroutine at one of its points, or at all of them.
 type Delay struct {
 	Goroutine uint32 // an ID, stable across runs in which its ancestors started the same goroutines before it
 	Point     uint32 // the number of the goroutine's synchronisation operation, from 1
@@ -85,8 +85,8 @@ type Run struct {
 
 	// ClockShift is added to the wall clock, which otherwise begins at 10:17:36 UTC on 11 March 2026.
 	ClockShift time.Duration
-	// Splits says which TCP writes of more than one segment arrive in two parts. The n-th of those that the process
-	// receives is split by entry n modulo the length: 0 not at all, 1 after its first segment, 2 in the middle, and 3
+	// Splits says which TCP writes of more than one segment arrive in two parts. The n-th such write that the process
+	// receives is split as Splits[n%len(Splits)] says: 0 not at all, 1 after its first segment, 2 in the middle, and 3
 	// before its last segment.
 	Splits [shm.SplitGroups]uint8
 
@@ -105,19 +105,20 @@ type Run struct {
 	// IgnoresLoad leaves out of Timeout the time in which the process waits for a core or for a disk. It needs Linux,
 	// and a Timeout of at least 250 ms.
 	IgnoresLoad bool
-	// FirstModel is for failures that were recorded before parallel subtests ran in parallel, and before the disk of a
-	// node had the standard folders. Their delays and power cuts fit only a run without these.
+	// FirstModel replays stored failures that were recorded before parallel subtests ran in parallel, and before the
+	// disk of a node had the standard folders. Their delays and power cuts fit only a run without these two features.
 	FirstModel bool
 	// SecondModel is for failures that were recorded while every run began at the same time of day, and TCP never split
 	// a write. FirstModel implies it.
 	SecondModel bool
-	// ThirdModel is for failures that were recorded while the order of maps depended on the processor, and operations
-	// such as TryLock and atomic.Value.Load were no points. The older models imply it.
+	// ThirdModel is for failures that were recorded while the order of maps depended on the CPU, and operations such as
+	// TryLock and atomic.Value.Load were not points. FirstModel and SecondModel imply it.
 	ThirdModel bool
 	// Monotonic gives the result of time.Now a monotonic reading. The nodes of a cluster always have one.
 	Monotonic bool
 	// RealSockets leaves loopback and unix sockets to the kernel, so that the test and its child processes reach each
-	// other. The firewall keeps them from other servers, so it needs that, or Outside. Such a run need not repeat.
+	// other. It needs either the firewall, which keeps them from other servers, or Outside. Such a run may not be
+	// deterministic.
 	RealSockets bool
 	// EndsAfterFailure ends a test as if it had used up MaxSteps, once it has gone on for 2,000 steps and 10 minutes of
 	// virtual time after its first failed check. By then go test would have ended it, too.
@@ -127,7 +128,7 @@ type Run struct {
 	// ClockPoints adds a point before each reading of the clock. Collects starts the first four delays with a garbage
 	// collection, unless the program has turned that off or has read its memory statistics. Nodes have neither.
 	ClockPoints, Collects bool
-	// FilesOfC gives the disk of a node to its C code, too. That needs amd64 and Linux 5.11.
+	// FilesOfC makes the C code of a node use the node's simulated disk, too. That needs amd64 and Linux 5.11.
 	FilesOfC bool
 	// BlockingGC lets other goroutines, finalizers and cleanups run during runtime.GC, as Go does. BlockingSleeps lets
 	// virtual time pass during syscall.Nanosleep, and during a select or poll without descriptors, except on nodes.
@@ -202,8 +203,8 @@ type Result struct {
 	ReadsClock bool          // code outside of package testing has read the wall clock
 	Collected  bool          // Run.Collects has caused a garbage collection
 	LongWrites int           // the number of TCP writes that Run.Splits can split
-	ShortReads []ShortRead   // the first ones of each process
-	// Whoever runs the test as one of several nodes sets these.
+	ShortReads []ShortRead   // the first few of each process
+	// set by the caller, if it runs the test as one of several nodes
 	Nodes  int     // number of nodes that the test has started
 	Faults []Fault // the faults of the nodes' machines and network, by time
 	Guests []Guest // the nodes that run installed servers
@@ -259,7 +260,7 @@ type Taken struct {
 	Cut      bool          // outer frames are missing from Stack, because their names are too long
 	Holds    bool          // the delay is in Unlock, and a TryLock has failed as if the mutex were still held
 	Node     string        // on which the goroutine runs; set by whoever runs several, and empty for the test itself
-	Step     uint64        // of their trace, if the run was described
+	Step     uint64        // the step in the trace of the nodes, if the run was described
 	File     []string      // with Run.Operations, an operation on files and its paths: "rename", "./a", "./b"
 }
 

@@ -70,7 +70,7 @@ func (r Run) obstacle() string {
 	if r.RealSockets {
 		return "its sockets are real"
 	}
-	if r.Writes != nil && r.Writes.RestartsCalls { // The filter of a server does not see when a child sets a timer.
+	if r.Writes != nil && r.Writes.RestartsCalls { // A run server cannot see when a child process sets a timer.
 		return "a signal has interrupted one of its system calls"
 	}
 	return r.Sharing.Obstacle

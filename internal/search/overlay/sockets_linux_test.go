@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// No delay shows a state between the steps of a call, which a real socket does not have.
+// A real socket has no visible state between the steps of a call, so no delay may expose such a state in memory.
 func TestCallsOfSocketsAreAtomic(t *testing.T) {
 	run := buildPrograms(t)
 	run.Test, run.Strategy = "^TestSocketCallsAreAtomic$", overlay.Strategy{Every: 10, Early: 10, Ranked: 16}

@@ -13,8 +13,8 @@ type Strategy struct {
 // frequencies are the candidates for Strategy.Every: average numbers of points per delay.
 var frequencies = [...]uint64{3, 8, 30, 100, 300, 1000}
 
-// maxLowered is the largest expected number of delays in a run in which each goroutine has a rank, as in PCT of
-// package choice.
+// maxLowered is the largest expected number of delays in a run in which each goroutine has a rank (priority), as in the
+// PCT (probabilistic concurrency testing) strategy of package choice.
 const maxLowered = 4
 
 // StrategyOf returns the strategy for the run of a seed in a search. points is how many a run without delays has. No

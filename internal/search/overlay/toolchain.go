@@ -49,7 +49,7 @@ func FindToolchain(ctx context.Context, folder string) (Toolchain, error) {
 }
 
 // Replaced returns the files that an -overlay in Flags replaces, each with the file that is read instead. The go
-// command takes only one overlay, so every other one must include these.
+// command takes only one overlay, so windtunnel's overlay must include these files.
 func (t Toolchain) Replaced() (map[string]string, error) {
 	return gotool.ReadOverlay(gotool.Defaults(t.Flags).Value("overlay"), t.folder)
 }
@@ -69,7 +69,7 @@ func (t Toolchain) checkSupported() error {
 	return nil
 }
 
-// isBelow reports whether a path is below a folder. None is below "".
+// isBelow reports whether a path is below a folder. It returns false if folder is "".
 func isBelow(path, folder string) bool {
 	return folder != "" && strings.HasPrefix(path, filepath.Clean(folder)+string(filepath.Separator))
 }
@@ -83,8 +83,9 @@ type Overlay struct {
 }
 
 // Prepare writes the overlay of a toolchain to a folder below cache, or finds it there. It includes what
-// Toolchain.Replaced returns. If a patch does not fit, the error names the place that is different. A release
-// that is newer than this package is tried. That the patches fit it does not show that they control all of its runtime.
+// Toolchain.Replaced returns. If a patch does not fit, the error names the place that is different. Prepare also tries
+// a release of Go that is newer than this package, although patches that apply to it may not control all of its
+// runtime.
 func Prepare(t Toolchain, cache string) (Overlay, error) {
 	if err := t.checkSupported(); err != nil {
 		return Overlay{}, err

@@ -14,7 +14,7 @@ func readRecords(memory *os.File) (records.Log, error) {
 	return records.Read(memory, int64(unsafe.Offsetof(run.Records)))
 }
 
-// reportGuarded passes on to r.Writes what the guard of files has recorded.
+// reportGuarded passes on to r.Writes what the overlay's guard against file writes has recorded.
 func (r Run) reportGuarded(log records.Log) {
 	if r.flags()&shm.FlagGuardsFiles == 0 {
 		return
@@ -41,13 +41,14 @@ func (r Run) EndsAtRefusal() bool { return !r.OutlastsRefusal && r.Writes.IsRefu
 func (r Run) watchRefusal(memory *os.File) (endAtRefusal func(*Result)) {
 	var before records.Log
 	r.Writes.AtRefusal(func() {
-		before, _ = readRecords(memory) // Without records, no failure has come before.
+		before, _ = readRecords(memory) // If the records cannot be read, assume no earlier failure.
 		returns := binary.NativeEndian.AppendUint64(nil, shm.RefusedReturns)
 		_, _ = memory.WriteAt(returns, int64(unsafe.Offsetof(shm.Schedule{}.Refused))) // Only the stacks depend on it.
 	})
 	return func(result *Result) {
 		if r.EndsAtRefusal() {
-			before.Entries = append(before.Entries, result.Records.All(records.Refused)...) // for the writing line
+			// To name the line of the refused write.
+			before.Entries = append(before.Entries, result.Records.All(records.Refused)...)
 			result.Records, result.Left = before, 0
 			result.Passed, result.TimedOut, result.Exhausted, result.Spinning = false, false, false, false
 		}

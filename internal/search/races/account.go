@@ -11,11 +11,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// This file accounts for the runs in reused clusters, and for the runs that confirm their failures. The engine counts
-// the random runs that have clusters of their own, and those that are reported to it.
+// This file accounts for the runs in reused clusters, and for the runs that confirm their failures. The search engine
+// counts the random runs that have clusters of their own, and any runs that this package reports to it.
 
-// runCounter is a nodes.Tap around the tap that decides what a cluster runs. It sees each run begin and end, whatever
-// the inner tap makes of the run.
+// runCounter is a nodes.Tap that wraps the tap that decides what a cluster runs. It sees each run begin and end,
+// however the inner tap judges the run.
 type runCounter struct {
 	nodes.Tap
 	cluster *reusedCluster
@@ -42,7 +42,7 @@ func (c runCounter) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 	})
 }
 
-// groupRuns counts the runs of a group. Each started run is in one place: running, failing, or account.
+// groupRuns counts the runs of a group. Each started run is counted in exactly one field: running, failing, or account.
 type groupRuns struct {
 	account account.Account
 	running bool

@@ -21,24 +21,24 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// willingTap lets every run begin.
-type willingTap struct{ nodes.Tap }
+// permissiveTap lets every run begin.
+type permissiveTap struct{ nodes.Tap }
 
-func (willingTap) Serve(_ *eventqueue.Queue, _ control.Request, respond func(control.Reply)) bool {
+func (permissiveTap) Serve(_ *eventqueue.Queue, _ control.Request, respond func(control.Reply)) bool {
 	respond(control.Reply{})
 	return true
 }
 
 func clusterOf(g *groupSearch) *reusedCluster {
 	e := &enumerator{suite: &suite{}, Enumeration: search.Enumeration{Seeds: 1000}}
-	return &reusedCluster{enumerator: e, members: batch{g}, tap: willingTap{}, until: time.Now().Add(time.Hour)}
+	return &reusedCluster{enumerator: e, members: batch{g}, tap: permissiveTap{}, until: time.Now().Add(time.Hour)}
 }
 
 func (c *reusedCluster) ask(action control.Action, j control.Judgement) {
 	runCounter{c.tap, c}.Serve(nil, control.Request{Action: action, Judgement: j}, func(control.Reply) {})
 }
 
-// These stand for the ends that are no reasons.
+// passes and fails are placeholders for the two outcomes for which a run is not set aside.
 const passes, fails account.Reason = "passes", "fails"
 
 type runEnd struct {
@@ -80,7 +80,7 @@ func TestTheAccountNamesEachEndOfARun(t *testing.T) {
 		for second, b := range runEnds() {
 			for _, decided := range []account.Reason{fails, account.Reason(account.OnlyReused), account.Unconfirmed} {
 				for _, isolated := range []bool{false, true} {
-					want, got := playRuns([]runEnd{a, b}, isolated, decided)
+					want, got := accountsOfRuns([]runEnd{a, b}, isolated, decided)
 					require.Equal(t, want, got, "%s, %s, %s, isolated: %v", first, second, decided, isolated)
 					require.Zero(t, got.Missing())
 				}
@@ -89,8 +89,9 @@ func TestTheAccountNamesEachEndOfARun(t *testing.T) {
 	}
 }
 
-// playRuns returns the expected and the actual account of a group. decided is what control runs make of its failures.
-func playRuns(ends []runEnd, isolated bool, decided account.Reason) (want, got account.Account) {
+// accountsOfRuns returns the expected and the actual account of a group whose runs end as given. decided is the verdict
+// of the control runs on its failures.
+func accountsOfRuns(ends []runEnd, isolated bool, decided account.Reason) (want, got account.Account) {
 	g := searchOf("a,a")
 	expect := func(end account.Reason) {
 		want.Started++

@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// This file decides which groups share a start of the service. Their data is restored, but not the memory of the
-// service. So a tainted group loses its orders, and begins again with more isolation.
+// This file decides which groups share a start of the service. The data is restored between runs, but the memory of the
+// service is not. If that memory may have affected a group, the group's results are discarded, and it begins again with
+// more isolation.
 
 type isolation int
 

@@ -36,7 +36,7 @@ func TestOnlyNewClustersShowThatAColumnIsRandom(t *testing.T) {
 	require.True(t, e.trusts(second))
 }
 
-func TestANewFindingInASharedClusterBringsAllRandomRuns(t *testing.T) {
+func TestANewFindingInASharedClusterTriggersAllRandomRuns(t *testing.T) {
 	g := searchOf("a,a")
 	require.Zero(t, g.runsLeft(50), "its requests share no data")
 	g.SharesData, g.confirmed["known"] = true, explore.Found{}

@@ -156,7 +156,8 @@ func (s *suite) Open(ctx context.Context, b *search.Build, file explore.File) er
 		return err
 	}
 	s.spec.Settings.Orders = journey.DefaultOrders
-	// This learns the statements of the idle service. The group may work although a later step of its journey fails.
+	// This call learns the statements of the idle service. Its error is ignored, because the group may work although a
+	// later step of its journey fails.
 	_, _ = s.observe(ctx, b, s.spec.Journeys.Named(script.Journeys[len(script.Journeys)-1].Name))
 	return nil
 }
@@ -228,8 +229,8 @@ func (s *suite) writeSpecs(folder string) error {
 	return nil
 }
 
-// goPackages returns the programs that have to be built, and the folder of the first. Without any, that is the working
-// folder.
+// goPackages returns the Go programs that have to be built, and the folder of the first program. If there are none,
+// first is the working folder.
 func goPackages(settings journey.Settings) (first string, packages []string, err error) {
 	for _, program := range settings.Programs() {
 		folder, err := workspace.ProgramFolder(program)
@@ -331,8 +332,8 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	return effects, nil
 }
 
-// describeFailure returns the message of a failed run. For a program that has ended without a stack of Go, it has more
-// of the output than its last lines, which are often the end of a stack.
+// describeFailure returns the message of a failed run. If a program has ended without a Go stack trace, the message has
+// more than the last lines of its output, because those lines are often just the end of another language's trace.
 func (s *suite) describeFailure(r run.Result) string {
 	heading, _, _ := strings.Cut(r.Failure.Message, "\n")
 	if node := r.Records.Node; node != nil && r.Failure.Who == node.Name && node.Log.Dump == "" &&
@@ -370,7 +371,8 @@ func waitingConnections(guests []overlay.Guest, resumed time.Duration) (most int
 	return most
 }
 
-// serviceStatements returns what the service has asked of the databases, and when the driver has last asked one.
+// serviceStatements returns the statements that the service has sent to the databases, and the time of the driver's
+// last statement.
 func serviceStatements(guests []overlay.Guest) (statements []dbwire.Statement, driverAt time.Duration) {
 	for _, g := range guests {
 		if g.Protocol == "" { // Skip the service, which may be a guest, too.

@@ -104,7 +104,7 @@ func (c *reusedCluster) sequence() (groups []sequencer.Group) {
 	return groups
 }
 
-// begins decides whether a member runs. The current one begins again if the driver has restarted the service.
+// begins decides whether a member runs. The current member begins again if the driver has restarted the service.
 func (c *reusedCluster) begins(number int, age time.Duration) bool {
 	if number > c.current && (number == len(c.members) || age > maxClusterAge || time.Now().After(c.until) ||
 		!c.trusts(c.members[c.current])) {

@@ -28,8 +28,8 @@ func (p prober) Start(ctx context.Context, t run.Test, r overlay.Run, o run.Opti
 	return p.start(ctx, t, r, o, journey.Probing)
 }
 
-// withDerived puts the derived groups that the service accepts after the copies of their steps. That takes a start for
-// each step, so it leaves out the groups that the search does not select.
+// withDerived inserts each derived group that the service accepts after the group that sends copies of the same step.
+// Probing takes a start of the service for each step, so it leaves out the groups that the search does not select.
 func (s *suite) withDerived(
 	plan journey.Plan, selected journey.Selector, probe func([]journey.Group) []journey.Probe,
 ) []journey.Group {
@@ -49,7 +49,8 @@ func (s *suite) withDerived(
 	return plan.Groups
 }
 
-// plan adds the groups of a journey to a roll. It asks the service which of them can be sent, and how.
+// plan adds the groups of a journey to all, the list of planned groups, and returns the number of steps that write. It
+// probes the service to learn which groups can be sent, and how.
 func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, effects []journey.Effect, all *roll) int {
 	selected := selectorOf(b.Config().Pattern, b.Config().Without)
 	probe := func(candidates []journey.Group) []journey.Probe { return s.probe(ctx, b, candidates) }
@@ -59,7 +60,7 @@ func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, ef
 	works := func(twin journey.Group) bool {
 		return slices.ContainsFunc(probe([]journey.Group{twin}), func(p journey.Probe) bool { return p.Works })
 	}
-	all.add(j, plan, selected, works, s.oneAtATime != "") // The requests of one session may never meet.
+	all.add(j, plan, selected, works, s.oneAtATime != "") // The requests of one session may never overlap.
 	s.incidental = append(s.incidental, plan.Incidental...)
 	return plan.Writers
 }
@@ -67,7 +68,8 @@ func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, ef
 // slowJourney is the real time of a journey above which each probe prints a line, so that the wait is not silent.
 const slowJourney = 10 * time.Second
 
-// probe sends candidates to the service. If one ends the run, it and the later ones have no result, and leave gaps.
+// probe sends candidates to the service. If a candidate ends the run, that candidate and all later candidates have no
+// result, and are reported as not checked.
 func (s *suite) probe(ctx context.Context, b *search.Build, candidates []journey.Group) (probes []journey.Probe) {
 	if len(candidates) == 0 {
 		return nil

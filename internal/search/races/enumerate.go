@@ -25,7 +25,8 @@ func (s *suite) hasOrders(g journey.Group) bool {
 // IsEnumerated implements search.Suite.
 func (*suite) IsEnumerated(choices explore.Choices) bool { return orders.IsOrder(choices) }
 
-// enumerator runs the orders of groups in rounds, so that each gets its likeliest orders before any gets all.
+// enumerator runs the orders of groups in rounds, so that every group runs its likeliest orders before any group runs
+// all of its orders.
 type enumerator struct {
 	*suite
 	search.Enumeration
@@ -55,8 +56,8 @@ func (s *suite) Enumerate(ctx context.Context, tests []run.Test, config search.E
 	e.runBatches(ctx, e.needsScreening, e.screen)
 }
 
-// noteSessionLocks finds the groups whose requests meet only if they come from two browsers. Their service has enough
-// workers, so their random runs count.
+// noteSessionLocks finds the groups whose requests overlap only if they come from two browsers. That shows that the
+// service locks the session but has enough workers, so the random runs of these groups count.
 func (e *enumerator) noteSessionLocks() {
 	for _, g := range e.searches {
 		hasMet := func(twin *groupSearch) bool { return twin.group.IsTwinOf(g.group) && twin.Distinct() > 0 }

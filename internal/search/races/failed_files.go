@@ -14,8 +14,8 @@ var routineProbe = regexp.MustCompile(`^/(usr|lib|lib64|proc|sys|dev)/|/(lib|nod
 	`^/etc/(ssl|pki|php|ld\.so|localtime|gai\.conf)|\.(so[.\d]*|rb|pyc|_pth|cnf)$|-(journal|wal|shm)$|` +
 	`(pyvenv\.cfg|pybuilddir\.txt|package\.json|php[-\w]*\.ini|mime\.types)$|^<|^$`)
 
-// describeFailedFiles returns the lines for an error message about a service that does not work, or nothing. The
-// simulated disk may lack a file that the machine has, and many programs do not say which one they miss.
+// describeFailedFiles lists the files that a failing service could not open, as lines for an error message, or returns
+// "". The simulated disk may lack a file that the real machine has, and many programs do not say which file they miss.
 func describeFailedFiles(failures []fs.PathError, isGo bool) string {
 	const maxShown, maxInFolder = 8, 2 // A cache may miss many files.
 	inFolder := map[string]int{}

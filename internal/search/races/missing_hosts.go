@@ -66,8 +66,8 @@ func (m *missingHosts) gaps(settings journey.Settings) (gaps []journey.Gap) {
 	return gaps
 }
 
-// findHost returns the word of some texts that resolves to an address, or "". A node resolves a name by hashing it, so
-// the network never sees the name.
+// findHost returns the word in texts that resolves to an address, or "". A node resolves a name by hashing it, so the
+// network sees only the address, and the name has to be guessed.
 func findHost(address uint64, texts []string) string {
 	separates := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(".-_", r)

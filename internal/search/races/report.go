@@ -74,7 +74,7 @@ func (s *suite) priorityOf(v journey.Verdict) int {
 	return 2 * int(v.Rank)
 }
 
-// Merge implements search.Suite. It orders the findings by their ranks, and keeps one for each cause.
+// Merge implements search.Suite. It orders the findings by their ranks, and keeps one finding for each cause.
 func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
 	kept, merged = mergeCauses(all, func(f explain.Finding) signature {
 		c := signatureOf(f, s.verdictOf(f.Key))
@@ -123,7 +123,7 @@ func signatureOf(f explain.Finding, v journey.Verdict) signature {
 
 func (c signature) size() int { return len(c.places) + len(c.statements) }
 
-// explains reports whether another finding has the cause of this one.
+// explains reports whether the other finding has the same cause as c.
 func (c signature) explains(other signature) bool {
 	switch {
 	case c.anomaly != other.anomaly && c.group == other.group && len(c.places) > 0 && len(other.places) > 0:

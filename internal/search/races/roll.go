@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/journey"
 )
 
-// A roll has each group that the plans of all journeys have: either it is sent, or it has a reason why not.
+// A roll lists all groups that were planned for all journeys. Each group is either sent, or has a reason why it is not.
 type roll struct {
 	early, late []journey.Group
 	unsent      []unsentGroup

@@ -15,8 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// This file has the random runs of groups whose orders were all run. They look for races in memory, and share clusters
-// as the orders do. Such a run cannot be replayed, so one that fails gives its group random runs in new clusters.
+// This file has the screening: the random runs of groups whose orders were all run. These runs look for races in the
+// service's memory, and share clusters as the orders do. A run in a shared cluster cannot be replayed, so if one fails,
+// its group gets random runs in new clusters.
 
 // maxScreened bounds a group's random runs in one cluster, because all runs of a cluster have one strategy of delays.
 const maxScreened = 20
@@ -76,7 +77,7 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 func (g *groupSearch) noteScreened(j control.Judgement) (isReported bool) {
 	g.Random = appendNew(g.Random, j.Random)
 	switch found, known := g.confirmed[j.Key]; {
-	case j.Equal && j.Unchecked: // The data is right, so new clusters could only repeat the doubt about an error.
+	case j.Equal && j.Unchecked: // The data is right, so runs in new clusters would be just as inconclusive.
 		g.doubt = cmp.Or(g.doubt, j.Unjudged)
 	case j.Unjudged != "":
 		g.suspected = true

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// learnTraffic adds the credentials that a node has written to a connection at once: a message of HTTP, or a part of
-// its body.
+// learnTraffic adds to secrets the credentials in one write of a node to a connection. data is an HTTP message, or a
+// part of its body.
 func learnTraffic(secrets *redact.Secrets, data []byte) {
 	const maxSearched = 16 << 10 // bytes
 	head, body, hasHead := bytes.Cut(data[:min(len(data), maxSearched)], []byte("\r\n\r\n"))

@@ -130,7 +130,8 @@ func (s *suite) document(t run.Test) settings.Document {
 	return settings.Encode(journey.Recorded{Settings: own, Group: g})
 }
 
-// settingsOf returns the settings of the search. A replay has TLS only if its file had it: TLS changes the whole run.
+// settingsOf returns the settings for a test. In a replay, the mail stand-ins offer TLS only if they did when the
+// failure file was recorded, because TLS changes the whole run.
 func (s *suite) settingsOf(t run.Test) journey.Settings {
 	own := s.spec.Settings
 	var recorded journey.Recorded
@@ -243,8 +244,9 @@ func (s *suite) whyUnjudged(test string) string {
 	return s.unjudged[test]
 }
 
-// mayNeverMeet reports whether a group has had only random runs on a service that seems to have one worker. Only
-// orders show whether requests overlap, or whether the service merely locks a session.
+// mayNeverMeet reports whether the requests of a group may never have overlapped: the group has had only random runs,
+// on a service that seems to have one worker. Only orders show whether requests overlap, or whether the service merely
+// locks a session.
 func (s *suite) mayNeverMeet(test string) bool {
 	isKnown := slices.ContainsFunc(s.searches, func(g *groupSearch) bool {
 		return g.Distinct() > 0 || g.test.Name == test && g.claim() != orders.NoTime

@@ -10,10 +10,11 @@ import (
 
 // Aimed describes the new runs that have delays at the code at which the failure has needed them.
 type Aimed struct {
-	Places  []string      `json:"places,omitempty"` // none if the failure has needed no delay
-	Before  settings.Rate `json:"before,omitzero"`  // the rate of such runs without the fix
-	Runs    int           `json:"runs"`
-	Decides bool          `json:"decides,omitempty"` // The confidence rests on these runs, not on the fresh ones.
+	Places []string      `json:"places,omitempty"` // none if the failure has needed no delay
+	Before settings.Rate `json:"before,omitzero"`  // the rate of such runs without the fix
+	Runs   int           `json:"runs"`
+	// The confidence is computed from these runs, not from ordinary runs.
+	Decides bool `json:"decides,omitempty"`
 }
 
 // similarBeforeAimed is the number of similar schedules that a replay tries if aimed runs follow it. It is small,

@@ -61,8 +61,8 @@ type Caveats struct {
 	Failures []explore.Failure // failures other than the recorded one
 	Skipped  []string          // subtests that skip themselves
 	Missing  []string          // subtests that have had the failure, and no longer run
-	// Unreached has the lines of the failure that no run has reached, and Removed the checks that no longer exist. Each
-	// is the text of its line, or its position if the file has nothing else.
+	// Unreached has the lines of the failure that no run has reached, and Removed has the checks that no longer exist.
+	// Each entry is the text of the line, or its position if the failure file does not have the text.
 	Unreached, Removed []string
 	// Changed has the checks that fail under other conditions than before, in the same form.
 	Changed []string
@@ -111,7 +111,7 @@ func (d Caveats) None() bool {
 	return len(d.Failures)+len(d.Skipped)+len(d.Missing)+len(d.Unreached)+len(d.Removed)+len(d.Changed) == 0
 }
 
-// Plus returns the caveats of both, each once.
+// Plus returns the union of d and more.
 func (d Caveats) Plus(more Caveats) Caveats {
 	for _, f := range more.Failures {
 		if !d.has(f) {

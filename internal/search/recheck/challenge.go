@@ -20,12 +20,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// challenged is what the runs with long delays have shown.
+// challenged is the result of a challenge: the runs that try to break a fix with long delays.
 type challenged struct {
 	provoke.Outlasted
 	account account.Account // A failure is set aside, unless it breaks the fix.
 	keys    []string        // the keys of the failures
-	// other is the failure that breaks the fix, if that has another line or message than the recorded one. It may be
+	// other is the failure that breaks the fix, if its line or message differs from the recorded failure's. It may be
 	// the old bug, or a tight timeout that the test has always had.
 	other    *explore.Failure
 	sameLine bool // Only the message of other differs.
@@ -58,9 +58,9 @@ func (o *challenged) count(r run.Result, hasResult bool) {
 // A planRunner makes the run of a plan.
 type planRunner func(planner.Plan) (run.Planned, run.Result)
 
-// outlast makes the runs of a challenge, until a time. At first only the recorded message counts as a return of the
-// failure, so that a generous timeout at the same line does not end the challenge. If that line has failed with another
-// message, the challenge is repeated, and then any message counts.
+// outlast makes the runs of a challenge, until the given time. At first only the recorded message counts as a return of
+// the failure, so that a generous timeout at the same line does not end the challenge. If that line has failed with
+// another message, the challenge is repeated, and then any message counts.
 func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Time) (o challenged) {
 	anyMessage, sawOther := false, false
 	c.Try = func(plan planner.Plan) (provoke.Trial, bool) {

@@ -23,7 +23,7 @@ type tracker struct {
 	fault     bool // Go itself has noticed the failure, such as a data race, so a fix may remove its line.
 	copies    map[settings.Line]settings.Copies
 	hashes    []string       // see evidence.CheckHashes; none for a fault, and in files of earlier versions
-	aims      []settings.Aim // have the callers of the racing lines
+	aims      []settings.Aim // used for the callers of the racing lines
 	// replacement is the line that the user has named in place of the checks that were removed or changed. locate
 	// adds its function and text.
 	replacement settings.Line
@@ -65,7 +65,7 @@ func (t *tracker) isCheck(l settings.Line) bool {
 	return l.Role == settings.Failing && (t.invariant || !t.fault && gotest.IsTestFile(l.File))
 }
 
-// locate finds the lines in the module in a folder, and returns those to watch.
+// locate finds the lines in the module in a folder, and returns the lines that need a probe.
 func (t *tracker) locate(module string) (watched []probe.Line) {
 	t.module = module
 	if t.replacement.File != "" {
@@ -133,8 +133,8 @@ func (t *tracker) avoidedBranches(reached []bool) (a account.Account) {
 	return a
 }
 
-// toReach returns the line that the runs must reach for a line of the failure. That is the line itself, unless it has
-// raced in a call that the fix has removed from the product. Then it is the function that has had that call.
+// toReach returns the line that the runs must reach for a line of the failure. Usually that is the line itself. If the
+// line raced during a call that the fix has removed from the product, it is the function that made that call.
 func (t *tracker) toReach(m move) settings.Line {
 	for _, a := range t.aims {
 		if m.from.Role != settings.Racing || len(a.Stack) < 2 || a.Stack[0].String() != m.from.String() ||
@@ -196,8 +196,9 @@ func (t *tracker) removedChecks() (d Caveats) {
 	return d
 }
 
-// gapsSince returns what may keep the test from showing the bug. A test that has kept its check may still provoke less,
-// for example with fewer goroutines. A failure file has no environment variables, because they may be secrets.
+// gapsSince returns the changes that may keep the test from showing the bug. A test that has kept its check may still
+// provoke less, for example with fewer goroutines. Environment variables cannot be compared: a failure file does not
+// store them, because they may be secrets.
 func (t *tracker) gapsSince(before settings.TestFiles) (a account.Account) {
 	if before.Folder != "" && t.module != "" {
 		for _, name := range evidence.EnvironmentOf(t.module, before) {

@@ -23,7 +23,8 @@ import (
 // loopLimit is the time limit of a process of the loop.
 const loopLimit = 2 * time.Minute
 
-// looped is an ordinary test whose failure only a loop of plain go test has had. Each process counts as a run.
+// looped is an ordinary test whose failure was seen only in a loop of plain go test, outside the simulator. Each
+// process counts as a run.
 type looped struct {
 	marks
 	session *session
@@ -67,7 +68,7 @@ func openLoop(ctx context.Context, s *session) (subject, error) {
 
 func (l *looped) close() {}
 
-// replay has nothing to replay.
+// replay returns an empty answer, because a loop records no schedule.
 func (l *looped) replay(context.Context, findings.Kept) Answer { return Answer{} }
 
 func (l *looped) search(ctx context.Context, r round) Answer {

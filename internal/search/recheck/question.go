@@ -39,7 +39,8 @@ type Question struct {
 	For              time.Duration // For limits the search of an ordinary test.
 	Parallel         int           // Parallel is the number of runs at a time, or 0 for one per core.
 	InPlace          bool          // InPlace lets a test change the files of the user.
-	Replay           bool          // Replay begins with File. Otherwise the runs are independent of it.
+	// Replay makes the search begin with a replay of File. Otherwise the runs are independent of File.
+	Replay bool
 
 	isAimed bool       // Aimed runs may follow the replay.
 	waits   *waitJudge // nil unless a fix is judged

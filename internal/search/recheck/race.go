@@ -12,11 +12,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 )
 
-// raceRuns is the number of runs with the race detector. It needs few, because the two accesses need not coincide.
+// raceRuns is the number of runs with the race detector. Few are enough, because the detector finds two unsynchronised
+// accesses even if they do not coincide.
 const raceRuns = 50
 
-// searchDataRaces gives a fix a short search with the race detector: no delay can fall between two accesses of a plain
-// variable. If that is not possible, the account of the answer has a gap.
+// searchDataRaces gives a fix a short search with the race detector, because ordinary runs cannot delay a goroutine
+// between two accesses of a plain variable. If the detector cannot run, the account of the answer has a gap.
 func (v *Verification) searchDataRaces(ctx context.Context, s *session) (a Answer) {
 	const what = "data races"
 	test, isTest := s.subject.(goTest)

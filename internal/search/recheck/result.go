@@ -46,8 +46,8 @@ type Result struct {
 	Aimed  Aimed         `json:"aimed,omitzero"`
 	// LongDelays describes the runs that have tried to break the fix. Runs does not count them.
 	LongDelays *provoke.Outlasted `json:"long_delays,omitempty"`
-	// OldWait is the limit of a fix whose test fails when a delay outlasts one of its unchanged waits. Before and
-	// Aimed.Before then leave out the estimated number of such runs.
+	// OldWait is set if the test fails when a delay lasts longer than a timeout that the fix has not changed. Before
+	// and Aimed.Before then leave out the estimated number of such runs.
 	OldWait OldWait `json:"old_wait,omitzero"`
 	// Account has all new runs, also those with long delays and with the race detector.
 	Account account.Account `json:"account,omitzero"`
@@ -59,7 +59,7 @@ type Failure struct {
 	Message string `json:"message,omitempty"`
 }
 
-// observed is all that the result of a verification follows from.
+// observed has all the observations from which the result of a verification is computed.
 type observed struct {
 	Standard
 	before         settings.Rate
@@ -219,7 +219,7 @@ func (o observed) describeBefore() string {
 	return text
 }
 
-// shortfall says what too few clean runs show, and how to get enough.
+// shortfall says what the passing runs show although they are too few, and how to get enough runs.
 func (o observed) shortfall(passed string, needed int) (reason, advice string) {
 	runs := o.search.runs()
 	reason = fmt.Sprintf("%s, but %d are needed; before, %s", passed, needed, o.describeBefore())

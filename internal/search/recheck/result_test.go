@@ -22,7 +22,8 @@ import (
 
 var usual = Standard{Confidence: 99, Rarer: 10}
 
-// Searches of known rates measure them, and the chance that the needed runs then miss the bug is computed.
+// The test simulates searches that measure a known failure rate, and computes the probability that the required number
+// of runs then misses the bug.
 func TestTheConfidenceHoldsAlthoughTheRateIsMeasured(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, rate := range []float64{0.002, 0.02, 0.3} {
@@ -124,7 +125,7 @@ func passes(runs int) account.Account { return account.Account{Started: runs, Pa
 
 func passing(runs int) Answer { return Answer{Account: passes(runs)} }
 
-func TestNoNumberOfPassesOutweighsAnotherEnd(t *testing.T) {
+func TestPassesNeverOutweighRunsThatEndOtherwise(t *testing.T) {
 	ofProcess := func(e loop.Ended) Answer {
 		return answerOfProcess("TestA", e, func(loop.Ended) bool { return false })
 	}

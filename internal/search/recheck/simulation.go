@@ -126,8 +126,8 @@ func (m *simulation) search(ctx context.Context, r round) (a Answer) {
 	return a
 }
 
-// affordable returns the number of runs of a round that fit into its time. The flags of package simtest have no limit
-// of time.
+// affordable returns how many runs of a round fit into its time limit. The estimate is needed because package simtest
+// has no flag for a time limit.
 func (m *simulation) affordable(r round) int {
 	switch {
 	case r.limit == 0:
@@ -214,8 +214,8 @@ func isWithin(folder, path string) bool {
 	return errors.Join(badFolder, badPath, err) == nil && filepath.IsLocal(short)
 }
 
-// removeFailures removes the failure files of a folder of a temporary checkout. It leaves them if a symbolic link leads
-// from there to the user's own files.
+// removeFailures removes the failure files in a folder of a temporary checkout. It removes nothing if a symbolic link
+// leads from that folder to the user's own files.
 func removeFailures(checkout, folder string) error {
 	data := filepath.Join(folder, "testdata")
 	if !isWithin(checkout, data) {

@@ -25,7 +25,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// goTest is an ordinary test.
+// goTest is the subject for an ordinary Go test, which does not use package simtest.
 type goTest struct {
 	session *session
 	engine  *search.Engine
@@ -98,7 +98,7 @@ func (t goTest) search(_ context.Context, r round) Answer {
 // the run without delays, but a test may skip itself in just the runs that would fail.
 type skipLog struct {
 	// ofGroup reports that the test is a group of windtunnel races. Its driver skips a run that could check nothing.
-	// That is no edit of the user, so the other runs decide the verdict.
+	// Such a skip does not come from an edit by the user, so the other runs decide the verdict.
 	ofGroup bool
 
 	mu    sync.Mutex // guards tests, because runs end concurrently

@@ -25,7 +25,7 @@ const (
 	enoughFailures = 20
 	// unratedRuns is the number of runs that look for a failure whose rate is not known.
 	unratedRuns = 1000
-	// progressEvery is the time between two lines of progress, at least.
+	// progressEvery is the minimum time between two progress lines.
 	progressEvery = 5 * time.Second
 )
 
@@ -37,22 +37,23 @@ type Verification struct {
 	Before   settings.Rate // Before is the rate of the failure without the fix.
 	Corpus   string        // folder that may have the corpus of the search that found the failure
 	Out      string        // folder for the file of a new run that fails
-	Check    settings.Line // the position of the check that replaces the recorded one, or the zero value
+	Check    settings.Line // the position of the check that replaces the recorded check, or the zero value
 	NoRace   bool          // A fix gets no search with the race detector.
 	Progress io.Writer
-	// SearchRuns is the length of the search that has measured the rate. Before may be the sum of several.
+	// SearchRuns is the number of runs of the search that has measured the rate. The field Before may be the sum of
+	// several such searches.
 	SearchRuns int
 
 	isMeasured bool              // Measure has set Before.
 	unfixed    evidence.Snapshot // the code that Measure has seen
 }
 
-// roundLength returns the number of runs of one search. A planned search finds less the longer it lasts, so the runs
-// are divided into independent searches as long as the one that has measured the rate.
+// roundLength returns the number of runs of one search. A planned search finds fewer failures per run the longer it
+// lasts. So the runs are divided into independent searches, each as long as the search that has measured the rate.
 func (v *Verification) roundLength() int { return max(v.SearchRuns, minRound) }
 
-// Measure replaces Before by the rate in the working directory, which has a disposable copy of the code without the
-// fix, beside the folder scratch.
+// Measure sets Before to the failure rate of the code in the working directory. That directory must be a disposable
+// copy of the code without the fix, beside the folder scratch.
 func (v *Verification) Measure(ctx context.Context, scratch string) error {
 	s, err := v.open(ctx, scratch, linesOf(v.File), true)
 	if err != nil {
@@ -72,7 +73,8 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 	if s.pkg.Module != "" {
 		v.unfixed = snapshotOf(s.pkg)
 	}
-	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" { // a file of an earlier version
+	// An earlier version of windtunnel wrote the file.
+	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" {
 		found := explore.FileFailure{Key: a.Found.Key, Invariant: a.Found.Invariant}
 		v.File.Config = settings.Config{Lines: evidence.Lines(found, s.module, "")}.AddTo(v.File.Config)
 	}
@@ -85,7 +87,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 }
 
 // Run replays the failure, and then searches. It writes its files to the folder scratch. An error means that the test
-// does not build, that Check is no line of it, or that ctx has ended.
+// does not build, that Check is not a line of the test, or that ctx has ended.
 func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) {
 	lines := linesOf(v.File)
 	lines.replacement, v.isAimed = v.Check, settings.Read(v.File.Config).Provocation.IsKnown()
@@ -181,7 +183,7 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	// The long delays need few runs, so they do not wait for all fresh runs of a rare failure.
 	fresh(v.Seed, "search", min(e.demand().fresh, max(unratedRuns, v.roundLength())), time.Until(until))
 	discount(&e.before, e.freshRuns())
-	if isOpen() { // The lower rates may need more aimed runs.
+	if isOpen() { // If discount has lowered the estimated rates, more aimed runs may be needed.
 		aim(v.Seed+5, "aimed again")
 	}
 	e.took = time.Since(began)

@@ -18,10 +18,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Correct code fails a test that sleeps, if a goroutine is delayed for longer than the sleep. This file tells such a
-// failure from the failure behind a sleep that is offered as a fix.
+// If a test waits with a sleep or a timeout, even correct code fails it when a goroutine is delayed for longer than
+// that wait. This file tells such a harmless failure from a real bug that a "fix" has only hidden behind a new or
+// longer wait.
 
-// change says what a fix has done to the waits of a run. The higher value prevails.
+// change says what a fix has done to the waits of a run. If the waits differ in this, the highest value applies.
 type change int
 
 const (
@@ -30,7 +31,8 @@ const (
 	changed
 )
 
-// OldWait is a wait of the test that the fix has not changed, and the shortest delay that has failed by outlasting it.
+// OldWait is a sleep or timeout of the test that the fix has not changed, with the shortest delay that has made the
+// test fail by lasting longer than it.
 type OldWait struct {
 	Place      string        `json:"place"`
 	Delay      time.Duration `json:"delay_ns"`
@@ -110,8 +112,8 @@ func (s *session) positionOf(f overlay.Frame) string {
 	return fmt.Sprintf("%s:%d", s.pkg.Relative(f.File), f.Line)
 }
 
-// outlastedWait returns the line of a test file whose wait has ended last during a delay. It is not ok if there is
-// none, or if the delays of the recorded failure were long enough to outlast it, too.
+// outlastedWait returns the line of a test file whose wait has ended last during a delay. It returns false if there is
+// no such wait, or if the delays of the recorded failure were also longer than that wait.
 func outlastedWait(timeouts []narrative.Timeout, recorded time.Duration) (_ overlay.Frame, ok bool) {
 	for _, t := range slices.Backward(timeouts) {
 		at := slices.IndexFunc(t.Stack, func(f overlay.Frame) bool { return gotest.IsTestFile(f.File) })
@@ -143,8 +145,9 @@ func recordedDelay(choices explore.Choices) (sum time.Duration) {
 	return sum
 }
 
-// changeOf returns whether the fix has added or changed one of the waits. A new sleep in the product is no fix either,
-// so all waits count. The failure file only shows whether the test files are the same.
+// changeOf returns whether the fix has added or changed one of the waits. A new sleep in the product is not a real fix
+// either, so waits outside of test files count, too. Without --before, the failure file only shows whether the test
+// files are the same.
 func (s *session) changeOf(timeouts []narrative.Timeout) change {
 	j, module := s.waits, s.pkg.Module
 	files := settings.Read(s.File.Config).TestFiles
@@ -179,9 +182,9 @@ func snapshotOf(p gotest.Package) evidence.Snapshot {
 	return evidence.SnapshotOf(p.Module, filepath.ToSlash(folder))
 }
 
-// discounted returns the rate of a failure without the runs that have only outlasted an unchanged wait. The search has
-// counted those as the same failure, and with them a fix would need too few runs. Of the new runs, outlasting have
-// been such runs, and passed have not.
+// discounted returns the rate of a failure without the runs that have failed only because a delay was longer than an
+// unchanged wait. The search has counted those runs as the same failure, and with them a fix would need too few runs.
+// outlasting is the number of such runs among the new runs, and passed is the number of new runs that have passed.
 func discounted(before settings.Rate, outlasting, passed int) settings.Rate {
 	if outlasting > 0 && before.IsKnown() {
 		share := float64(outlasting) / float64(outlasting+passed)

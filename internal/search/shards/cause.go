@@ -18,8 +18,8 @@ type Cause struct {
 	Invariant bool   `json:"invariant,omitempty"`
 	Function  string `json:"function,omitempty"`
 	Wording   string `json:"wording,omitempty"` // of the message; tells apart the checks that share a key
-	// Variant is a hash of what else identifies the failure of a Go test. It is empty before revision 7. A version
-	// that compares more of a failure appends a further hash.
+	// Variant is a hash of what else identifies the failure of a Go test. It is empty in records before revision 7. If
+	// a later version of windtunnel compares more details of a failure, it appends a further hash.
 	Variant string `json:"variant,omitempty"`
 }
 
@@ -56,7 +56,8 @@ func (c Cause) place() Cause {
 	return c
 }
 
-// asKnownTo returns the cause with only as much of its variant as an earlier cause has, so that the two compare.
+// asKnownTo returns the cause with its Variant cut to the length of an earlier cause's Variant, so that the two can be
+// compared.
 func (c Cause) asKnownTo(earlier Cause) Cause {
 	if strings.HasPrefix(c.Variant, earlier.Variant) {
 		c.Variant = earlier.Variant
@@ -64,7 +65,7 @@ func (c Cause) asKnownTo(earlier Cause) Cause {
 	return c
 }
 
-// id returns a file name for the cause, without an ending.
+// id returns a file name for the cause, without an extension.
 func (c Cause) id() string {
 	const maxName = 60
 	name := strings.Trim(nonName.ReplaceAllString(c.Key, "-"), "-")

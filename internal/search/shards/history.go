@@ -23,8 +23,8 @@ type History struct {
 	Before string `json:"commit_before,omitempty"`
 }
 
-// pooledRate returns the rate of the last night together with the prior ones. If the two differ by more than chance,
-// the code or the search has changed, and only the last night counts.
+// pooledRate returns the failure rate of the last night pooled with the rate of the prior nights. If the two rates
+// differ by more than chance, the code or the search has changed, and only the last night counts.
 func (h History) pooledRate() triage.Fraction {
 	const maxDeviation = 2.58 // standard errors, which chance exceeds in one of 100 nights
 	last := h.Last.Rate
@@ -40,8 +40,8 @@ func (h History) pooledRate() triage.Fraction {
 	return both
 }
 
-// addHistory adds this merge to the nights of the previous one, and dates the findings that it has seen. A repeated
-// merge replaces its night.
+// addHistory appends this merge to the nights of the previous merge, and dates the findings that it has seen. Each
+// merge counts as one night of a nightly search. A repeated merge replaces its night.
 func (m *Merged) addHistory(previous Merged) {
 	earlier := previous.Nights
 	if len(earlier) == 0 && previous.Number > 0 {
@@ -155,7 +155,7 @@ func RateOf(path string) (_ settings.Rate, latestRuns int, _ error) {
 		return settings.Rate{}, 0, nil
 	}
 	f := m.Findings[at]
-	if f.Last.Rate.Total == 0 { // A released version has merged the folder.
+	if f.Last.Rate.Total == 0 { // The folder was merged by a version of windtunnel that recorded no rates.
 		f.Last = m.encounter(f, triage.Night{})
 	}
 	rate := f.pooledRate()

@@ -130,7 +130,7 @@ func (m Merge) previous(shards []shard) (Merged, error) {
 	return last, nil
 }
 
-// The endings of the files of a finding: those that a search writes, and the others.
+// The suffixes of the files of a finding: first the files that a search writes, then all other files.
 var (
 	copiedEndings = []string{".html", ".log", ".json"}
 	issueEndings  = []string{".txt", ".issue"}
@@ -151,7 +151,7 @@ func (m Merge) Write(merged *Merged) error {
 			return err
 		}
 	}
-	// What is damaged in one shard's corpus or profile must not cost the findings of all.
+	// A damaged corpus or profile in one shard must not keep the findings from being written.
 	failed := errors.Join(planner.MergeFolders(m.Out, m.sorted()), merged.mergeProfiles(m.sorted()),
 		outfile.Fill(merged.Page(), merged.html))
 	text, err := encode(merged)
@@ -189,7 +189,7 @@ func (m *Merged) writeFinding(f Finding) error {
 	return outfile.Write(path+".txt", []byte(f.title()+"\n"+m.describe(f)))
 }
 
-// copyFailure copies a failure file and those beside it to a path without an ending.
+// copyFailure copies a failure file and its companion files. path is the destination, without an extension.
 func copyFailure(source, path string) error {
 	if outfile.Same(source, path+".json") {
 		return nil

@@ -22,7 +22,7 @@ type Merged struct {
 	Missing  []string        `json:"missing,omitempty"`
 	Findings []Finding       `json:"findings,omitempty"`
 	Tally    Tally           `json:"tally"`
-	Earlier  Tally           `json:"earlier"`          // of the merges before
+	Earlier  Tally           `json:"earlier"`          // the sum of all earlier merges
 	Account  account.Account `json:"account,omitzero"` // the sum of the shards
 	// Nights sums up each merge of the folder. The last element is this merge.
 	Nights []triage.Night `json:"nights,omitempty"`
@@ -86,7 +86,7 @@ type shard struct {
 	folder string
 }
 
-// runs returns the account of a shard. Without a recorded one, only its runs and their failures are known.
+// runs returns the account of a shard. If the record has no account, only the numbers of runs and failures are known.
 func (s shard) runs() account.Account {
 	a := s.Account
 	if a.Started > 0 {
@@ -256,7 +256,7 @@ func groupFailures(failures []candidate, previous []Finding) map[string][]candid
 
 // earlierIDs maps each cause to the ID of the same bug in the previous merge. A match by failure file is preferred to a
 // match by cause, because after an edit another bug may be at the old line. Each ID is given out once: if an upgrade
-// splits one finding into several, the others are new.
+// splits one finding into several, one keeps the ID, and the rest are new findings.
 func earlierIDs(failures []candidate, previous []Finding) map[Cause]string {
 	ids, continued := map[Cause]string{}, map[string]bool{}
 	for _, continues := range []func(old Finding, f candidate) bool{
@@ -280,7 +280,7 @@ func earlierIDs(failures []candidate, previous []Finding) map[Cause]string {
 	return ids
 }
 
-// addSeen adds the finding of some failures, of which the first is the simplest.
+// addSeen adds a finding for the failures in same, which must begin with the simplest failure.
 func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
 	f := Finding{ID: id, Status: Known, Since: same[0].call.ID, Failure: same[0].Failure, source: same[0].path}
 	f.Runs, f.Also, f.File, f.seenBy = 0, nil, "", same[0].call.ID
@@ -393,7 +393,7 @@ func withoutSearchedGroup(calls []Call) (searches []Search) {
 }
 
 // describeEach returns the summaries of an accepted failure in several shards, each with its own number of runs. The
-// messages differ in their values, so the sum of the runs belongs to none of them.
+// messages contain different values, so it would be wrong to show one message with the sum of the runs.
 func describeEach(same []candidate) string {
 	const maxSummaries = 4
 	var texts []string

@@ -51,7 +51,7 @@ func (m *Merged) setCode(packages []triage.Package) {
 	m.Code, m.Nights[len(m.Nights)-1].Statements = packages, all
 }
 
-// sumProfiles returns the sum of the profiles of shards that can be read. A shard without one adds nothing.
+// sumProfiles returns the sum of the shards' readable profiles. A shard without a profile adds nothing.
 func sumProfiles(folders []string) (profile, error) {
 	var failed error
 	counts, mode := map[block]int{}, ""

@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// format is the version of all records. Readers ignore fields that they do not know, so new ones need only a revision.
+// format is the version of all records. Readers ignore fields that they do not know, so a new field needs only a new
+// revision.
 const format = 1
 
 // revision counts the extensions of the format. Revision 2 has added dates, commits, CPU time, novelty, invariants and
@@ -26,7 +27,8 @@ const format = 1
 // A record without a revision is of the first.
 const revision = 9
 
-// The records within a folder. They are not at its top, where every .json file is a failure.
+// The paths of the records within a folder. They are in a subfolder, because every .json file at the top is read as a
+// failure file.
 const (
 	recordFolder = "record"
 	searchFile   = "search.json"
@@ -125,7 +127,7 @@ func (r *Record) validate() error {
 	return nil
 }
 
-// isName reports whether a file of this name would be directly in a folder.
+// isName reports whether name is a plain file name, without a folder.
 func isName(name string) bool { return filepath.IsLocal(name) && filepath.Base(name) == name }
 
 // IsFolder reports whether a search writes to a folder.
@@ -174,7 +176,7 @@ func encode[T *Record | *Merged](record T) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// writeRecord replaces a record. A process that is killed leaves the old one or the new one.
+// writeRecord replaces a record atomically: a process that is killed leaves either the old or the new record.
 func writeRecord(folder, name string, text []byte) error {
 	if err := os.MkdirAll(filepath.Join(folder, recordFolder), 0o755); err != nil {
 		return err

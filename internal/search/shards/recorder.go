@@ -29,7 +29,7 @@ type Recorder struct {
 	changed chan struct{} // a failure should be saved at once
 	stop    chan struct{}
 	saving  sync.WaitGroup
-	writing sync.Mutex // keeps an older record from replacing a newer one
+	writing sync.Mutex // keeps an earlier record from replacing a later record
 
 	cpuBefore time.Duration // what this process had used when the call began
 
@@ -97,7 +97,7 @@ func (r *Recorder) saveOften() {
 		case <-ticks.C:
 		case <-r.changed:
 		}
-		_ = r.Save() // Finish tries again, and reports an error that lasts
+		_ = r.Save() // If the error persists, Finish reports it.
 	}
 }
 
@@ -249,8 +249,8 @@ func (r *Recorder) Stale(file, why string) {
 	r.update(func(record *Record) { put(&record.Stale, file, why) })
 }
 
-// FindRemoved records those scenarios and tests with earlier findings in the folder that no longer exist, and returns
-// them. In doubt, isRemoved must be false.
+// FindRemoved records and returns the scenarios and tests that have earlier findings in the folder, but no longer
+// exist. In doubt, isRemoved must return false.
 func (r *Recorder) FindRemoved(isRemoved func(scenario string) bool) (removed []string) {
 	if r == nil {
 		return nil

@@ -2,7 +2,7 @@ package shards
 
 import "slices"
 
-// Renaming says which keys earlier versions of windtunnel may have given to a failure that has another one now.
+// Renaming says which keys earlier versions of windtunnel may have given to a failure whose key has since changed.
 type Renaming struct {
 	Scenario string   `json:"scenario"`
 	Key      string   `json:"key"`

@@ -59,7 +59,7 @@ func TestShardsShareTheTestsEvenly(t *testing.T) {
 	}
 }
 
-func TestCausesDifferInDoubt(t *testing.T) {
+func TestCausesAreKeptDistinctInDoubt(t *testing.T) {
 	type f = explore.Failure
 	for _, c := range []struct {
 		a, b f

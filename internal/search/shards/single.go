@@ -43,7 +43,8 @@ func writeSinglePage(s shard, started time.Time) error {
 	var failed error
 	const timestampResolution = 2 * time.Second
 	if info, err := os.Stat(filepath.Join(s.folder, profileFile)); err == nil &&
-		info.ModTime().After(started.Add(-timestampResolution)) { // An older profile comes from an earlier search.
+		// A profile from before the start comes from an earlier search.
+		info.ModTime().After(started.Add(-timestampResolution)) {
 		var p profile
 		p, failed = sumProfiles([]string{s.folder})
 		m.setCode(p.packages())

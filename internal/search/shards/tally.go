@@ -58,7 +58,8 @@ func CountsOf(o explore.Outcome) Counts {
 	return c
 }
 
-// Demanded returns the tally of no runs, with all that runs should cover: by scenario, and the rare branches.
+// Demanded returns a tally with the count 0 for each goal that runs should reach: the demands of each scenario, and the
+// rare branches.
 func Demanded(demands map[string]explore.Demands, rare []string) Tally {
 	var t Tally
 	for scenario, d := range demands {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// number separates the thousands.
+// number formats n with commas between the thousands.
 func number(n int) string {
 	text := strconv.Itoa(n)
 	for at := len(text) - 3; at > 0 && text[at-1] != '-'; at -= 3 {
@@ -32,7 +32,7 @@ func (f Fraction) String() string { return number(f.Count) + " of " + number(f.T
 // Value returns the fraction as a number from 0 to 100.
 func (f Fraction) Value() float64 { return 100 * float64(f.Count) / float64(max(f.Total, 1)) }
 
-// Percent returns the fraction in percent. It never rounds a part to nothing, or to all.
+// Percent returns the fraction in percent. It rounds to 0% or 100% only if that is the exact value.
 func (f Fraction) Percent() string {
 	switch v := f.Value(); {
 	case f.Count == 0 || f.Count >= f.Total:

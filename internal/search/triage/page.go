@@ -53,7 +53,7 @@ type Night struct {
 	LateFeatures *int `json:"late_features,omitempty"`
 }
 
-// EarlyRuns is the number of runs of a test in which new features are expected, also after many nights.
+// EarlyRuns is the number of a test's first runs in which new coverage features are expected, even after many nights.
 const EarlyRuns = 63
 
 // Fraction is a part of a total.

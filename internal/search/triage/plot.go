@@ -128,7 +128,8 @@ func highest(nights []Night, all []series, s style) (high float64) {
 	return high
 }
 
-// axisTop returns a round number that is at least high, and whose half is a whole number.
+// axisTop returns the top of an axis: a round number that is not less than the value high, and whose half is a whole
+// number.
 func axisTop(high float64) float64 {
 	step := max(2, 2*math.Pow(10, math.Floor(math.Log10(max(high, 1)/2))))
 	return step * max(1, math.Ceil(high/step))

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAPartIsNeverRoundedToNothingOrAll(t *testing.T) {
+func TestAFractionIsNeverRoundedToZeroOrAHundredPercent(t *testing.T) {
 	for f, want := range map[Fraction]string{
 		{}: "0 %", {0, 5}: "0 %", {1, 1e6}: "< 0.001 %", {8, 48000}: "0.017 %", {1, 3}: "33.3 %",
 		{99999, 1e5}: "99.9 %", {5, 5}: "100 %",

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// controlSeeds is the number of seeds of crypto/rand in a control. Each is run Times times.
+// controlSeeds is the number of seeds that the control runs give to crypto/rand. Each seed is run Times times.
 const controlSeeds = 4
 
 // controlCryptoRand repeats the seed in a new process in which crypto/rand is seeded, and adds what that shows.
@@ -43,8 +43,8 @@ func cryptoReader(answers []explore.RerunAnswer) (function, place string) {
 	return "", ""
 }
 
-// judgeControl names crypto/rand as the cause if it decides the trace: runs with one seed of it agree, and runs with
-// different seeds do not.
+// judgeControl names crypto/rand as the cause if it decides the trace: runs in which it has the same seed agree, and
+// runs in which it has different seeds do not.
 func (d *Diagnosis) judgeControl(answers []explore.RerunAnswer) {
 	function, place := cryptoReader(answers)
 	var hashes []uint64

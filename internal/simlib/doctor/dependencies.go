@@ -76,7 +76,7 @@ func shouldExamine(imported string) bool {
 	return !simulator || strings.Contains(imported, "/internal/")
 }
 
-// packageName returns the most likely name of a package that is imported without one.
+// packageName returns the most likely name of a package whose import has no explicit name.
 func packageName(imported string) string {
 	name := path.Base(imported)
 	if len(name) > 1 && name[0] == 'v' && strings.Trim(name[1:], "0123456789") == "" {

@@ -34,8 +34,8 @@ type Diagnosis struct {
 	Observed bool
 	// What is what the code uses there, such as "crypto/rand"; empty if only the Cause is known.
 	What string
-	// Place is the position in the code, as file:line: that of the cause if it was found, otherwise that of the
-	// code that caused the event. It is empty if no user code was on the stack.
+	// Place is a position in the code, as file:line. It is the position of the cause if that was found, and otherwise
+	// of the code that caused the event. It is empty if no user code was on the stack.
 	Place    string
 	Stack    []check.Place // at the event, innermost first
 	Evidence []string      // sentences

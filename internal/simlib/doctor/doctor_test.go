@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simvet"
 )
 
-// diagnose examines a body in this process and in others, which run the same test and serve the request here.
+// diagnose examines a body in this process and in child processes. A child runs the same test, and serves the doctor's
+// request in this function.
 func diagnose(t *testing.T, body func(*check.Run)) *doctor.Diagnosis {
 	t.Helper()
 	request, is, err := explore.RerunRequested()
@@ -91,6 +92,6 @@ func TestAControlRunShowsCryptoRand(t *testing.T) {
 	require.Contains(t, d.String(), "simtest.Options.SeedCryptoRand")
 }
 
-func TestNothingIsSaidOfARunThatIsItsSeeds(t *testing.T) {
+func TestADeterministicRunHasNoDiagnosis(t *testing.T) {
 	require.Nil(t, diagnose(t, harmless))
 }

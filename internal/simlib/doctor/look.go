@@ -70,8 +70,8 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
-// distance orders lines by their distance, with those before the line on the stack first: they have already
-// run.
+// distance converts suspect.lines to a sort key. Lines before the line on the stack come first, because they have
+// already run.
 func distance(lines int) int {
 	if lines < 0 {
 		return 1000 - lines
@@ -157,9 +157,9 @@ func (s *source) function(f *ast.FuncDecl, path string) *function {
 	return read
 }
 
-// depths returns the distance of each function from the event: first those on the stack, innermost first, each
-// followed by the functions whose results reach its line on the stack; then the other functions that lead to the
-// event, and those that these call. Functions that are not reached are missing. Calls are identified only by name.
+// depths returns the distance of each function from the event. The functions on the stack are nearest, innermost first,
+// each followed by the functions whose results reach its line on the stack. Then come the other functions that lead to
+// the event, and their callees. Functions that are not reached are missing. Calls are identified only by name.
 func (s *source) depths(stack []check.Place) map[*function]int {
 	depths := make(map[*function]int)
 	var reached []*function

@@ -19,7 +19,7 @@ type repeated struct {
 	otherProcess             []uint64 // in a new process with other settings
 
 	first     explore.Outcome // the first run in this process
-	differing explore.Outcome // of the later runs here with another trace, the one that differs earliest from the first
+	differing explore.Outcome // the later run in this process whose trace departs earliest from the first
 	at        int             // index of the first event that differs; -1: there is none
 }
 
@@ -118,8 +118,8 @@ func (r *repeated) evidence() []string {
 		"allocated once, when it starts"}
 }
 
-// locate finds the first event that differs, and its stack. It returns the step of that event, the later one if
-// the runs disagree.
+// locate finds the first event that differs, and its stack. It returns the step of that event. If the event has
+// different steps in the two runs, it returns the later step.
 func (c Case) locate(ctx context.Context, r *repeated, d *Diagnosis) (step uint64, err error) {
 	v := &d.Divergence
 	a, b := r.first.Trace, r.differing.Trace

@@ -14,7 +14,7 @@ import (
 // stepsBefore is the number of steps before the first difference in which the doctor looks for goroutines.
 const stepsBefore = 50
 
-// foreignGoroutine is a goroutine that is no task.
+// foreignGoroutine is a goroutine that is not a task of the simulator.
 type foreignGoroutine struct {
 	function string // the function that started the goroutine
 	place    string // of the go statement, as file:line

@@ -12,7 +12,8 @@ import (
 // keyWithPosition matches a failure's key that has a position: "cache.go:22", or "data race at cache.go:22".
 var keyWithPosition = regexp.MustCompile(`^(?:[a-z ]+ at )?(.+?\.go):(\d+)(?: (?:called from|and) .+)?$`)
 
-// Position returns the line that identifies a failure, with its file relative to its module. An invariant has none.
+// Position returns the line that identifies a failure, with its file relative to its module. A broken invariant has no
+// position.
 func Position(f *explore.Failure) (file, line string, ok bool) {
 	at := keyWithPosition.FindStringSubmatch(f.Key)
 	if at == nil || f.Invariant {
@@ -21,7 +22,7 @@ func Position(f *explore.Failure) (file, line string, ok bool) {
 	return at[1], at[2], true
 }
 
-// Annotations writes a GitHub workflow command for every failure and problem that has none yet.
+// Annotations writes a GitHub workflow command for every failure and problem that is not annotated yet.
 func (r Report) Annotations(out io.Writer) {
 	for _, c := range r.Cases {
 		if c.fails() && !c.Annotated {

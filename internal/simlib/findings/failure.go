@@ -38,7 +38,7 @@ func (f *Failure) Write(folder string, replay func(path string) string) error {
 	return err
 }
 
-// Beside returns the path of a file that belongs to a failure file: with another ending, such as ".html".
+// Beside returns the path of a failure file with its extension replaced by ending, such as ".html".
 func Beside(path, ending string) string { return strings.TrimSuffix(path, ".json") + ending }
 
 // PathIn returns the usual path of a failure file in a folder.
@@ -47,7 +47,7 @@ func PathIn(folder string, file explore.File) string {
 }
 
 // WriteNew writes a failure file to a path, and returns where it is. If the path has another file, the name gets a
-// number: two failures can have the same trace, and a failure must not inherit the name of an accepted one.
+// number: two failures can have the same trace, and a new failure must not inherit the name of an accepted failure.
 func WriteNew(path string, file explore.File) (string, error) {
 	text, err := file.Encode()
 	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(path), 0o755)); err != nil {

@@ -22,8 +22,8 @@ type Kept struct {
 	File explore.File
 }
 
-// Read reads the failure files of a folder, by name. A folder that does not exist has none. unreadable has an
-// error for each damaged one. Other .json files are ignored.
+// Read reads the failure files of a folder, sorted by name. A missing folder has no files. unreadable has an error for
+// each damaged file. Other .json files are ignored.
 func Read(folder string) (kept []Kept, unreadable []error) {
 	entries, err := os.ReadDir(folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -70,8 +70,9 @@ type Replayed struct {
 	explore.Answer
 }
 
-// Replay runs the failure again. If its choices pass now, it tries up to nearby similar schedules. A replay that is
-// interrupted before then has an error: its failure may still exist. progress may be nil.
+// Replay runs the failure again. If its choices pass now, it tries similar schedules, at most nearby of them. A replay
+// that is interrupted before it has tried them all has an error, because its failure may still exist. progress may be
+// nil.
 func (k Kept) Replay(ctx context.Context, body explore.Body, nearby int, progress io.Writer) (Replayed, error) {
 	printf := everySecond(progress, time.Now)
 	answer, err := explore.Nearness{Runs: nearby, Progress: func(tried int) {

@@ -22,12 +22,13 @@ type Pipeline struct {
 	Incident   settings.Document // the incident that the scenario was generated from, if any
 	Similar    int               // how many similar schedules must pass before a kept failure is gone
 	Shrink     time.Duration     // for each failing run; with 0, it stays as it was found
-	ShrinkFlag string            // sets Shrink
-	MinRuns    int               // of shrinking: see explore.Shrinking
+	ShrinkFlag string            // the name of the flag that sets Shrink
+	MinRuns    int               // the minimum number of runs for shrinking: see explore.Shrinking
 	Progress   io.Writer         // gets a line each second while a failure is shrunk; may be nil
 	// AllowUnjudged ignores a replay whose history was not judged in time.
 	AllowUnjudged bool
-	// ReplayCommand returns the command that replays a file, and SeedCommand the one for a run that has no file.
+	// ReplayCommand returns the command that replays a file. SeedCommand returns the command for a run that has no
+	// file.
 	ReplayCommand func(scenario, path string) string
 	SeedCommand   func(explore.Found) string
 
@@ -51,8 +52,8 @@ type Cause struct {
 	runs []explore.Found // the failing runs that are not shrunk yet
 }
 
-// Replay replays the files that a scenario has among the kept ones. It returns an error for each replay without a
-// verdict, because its failure may still exist.
+// Replay replays the kept files that belong to a scenario. It returns an error for each replay without a verdict,
+// because its failure may still exist.
 func (p *Pipeline) Replay(ctx context.Context, s explore.Scenario, kept []Kept) (all []Replayed, errs []error) {
 	for _, k := range kept {
 		if k.File.Scenario != s.Name {
@@ -128,7 +129,7 @@ func (p *Pipeline) Search(ctx context.Context, c explore.Campaign, announce func
 }
 
 // Finish shrinks the failures of a scenario's report and replays, and writes their files. It returns all causes of the
-// scenario, the known ones first.
+// scenario, the known causes first.
 func (p *Pipeline) Finish(ctx context.Context, body explore.Body, report explore.Report) []*Cause {
 	for _, found := range report.Found {
 		c := p.causeOf(report.Scenario, found.Outcome.Failure)
@@ -163,7 +164,7 @@ const moreShrinking = 12
 // maxShrunk is how many runs of one cause are shrunk to find the smallest.
 const maxShrunk = 3
 
-// shrink returns the failure with the fewest choices, and the run that it was made of.
+// shrink returns the shrunk failure with the fewest choices, and the run from which it was shrunk.
 func (p *Pipeline) shrink(
 	ctx context.Context, body explore.Body, report explore.Report, runs []explore.Found,
 ) (smallest Failure, from explore.Found) {

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestTheFirstFileAndTheShrunkOneHaveWhatRunsThemAndTheirLines(t *testing.T) {
+func TestFirstAndShrunkFilesHaveTheirSettingsAndLines(t *testing.T) {
 	scenario := check.Scenario("odd", func(r *check.Run) {
 		if check.Draw(r, "a", 0, 1)+2*check.Draw(r, "b", 0, 1) > 1 {
 			r.Fatalf("too large")

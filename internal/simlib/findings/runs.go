@@ -46,7 +46,7 @@ func GapsOf(o explore.Outcome) []account.Gap {
 }
 
 // Account counts the schedules that were tried after the replay itself had passed, and that have failed or had no
-// verdict. They are set aside. If r.Other is set, the failed ones count as failures, and the caller must report
+// verdict. They are set aside. If r.Other is set, the failed schedules count as failures, and the caller must report
 // r.Other.
 func (r Replayed) Account() account.Account {
 	if r.Verdict != explore.Gone {

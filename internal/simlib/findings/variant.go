@@ -32,7 +32,7 @@ func Wording(message string) string {
 	return strings.Join(words, " ")
 }
 
-// Variant tells apart failures that explore.Failure.Same does not, but that are likely to be different bugs: the
+// Variant tells apart failures that explore.Failure.Same treats as equal, but that are likely to be different bugs: the
 // checks of one invariant by their wording, and panics in one function by their line.
 func Variant(f *explore.Failure) string {
 	switch {

@@ -14,8 +14,8 @@ import (
 	"strings"
 )
 
-// Find returns what the goroutine with the given frame waits for, as reported by the runtime ("chan receive"),
-// and its stack. Both are empty if there is none.
+// Find returns what the goroutine with the given frame waits for, as reported by the runtime ("chan receive"), and its
+// stack. Both are empty if there is no such goroutine.
 func Find(frame string) (state, stack string) {
 	state, stack, _ = Family(frame)
 	return state, stack

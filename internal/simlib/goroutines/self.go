@@ -2,6 +2,6 @@
 
 package goroutines
 
-// Self returns a number for the calling goroutine. A later goroutine may get the number of one that has ended. It takes
-// a nanosecond, where runtime.Callers takes a microsecond.
+// Self returns a number for the calling goroutine. The number may be reused after the goroutine has ended. Self takes a
+// nanosecond, where runtime.Callers takes a microsecond.
 func Self() uintptr

@@ -11,11 +11,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// maxTrials is the maximum number of steps of the model for one history: once to find orders, and once more to
-// find what contradicts them.
+// maxTrials is the maximum number of trials (calls of the model's Step) for one history. Explain gets that many to find
+// orders, and as many again to find what contradicts them.
 const maxTrials = 1 << 20
 
-// never is the end of an operation without an end.
+// never is the end position of an operation that has not ended.
 const never = math.MaxInt64
 
 // Account explains a history. It refers to operations by their index in the history.
@@ -78,7 +78,7 @@ func Explain(j explore.Judged) Account {
 	return account
 }
 
-// explainPart searches a short part and sorts a long one. Where one way fails, it takes the other.
+// explainPart uses the search for a short part, and sorting for a long part. If that method fails, it tries the other.
 func explainPart(operations []operation, orders, reasons *model, s *sorter) Part {
 	isShort := len(operations) <= maxSearched
 	if !isShort {
@@ -139,8 +139,8 @@ func indices(operations []operation) []int {
 	return all
 }
 
-// points returns a moment for each operation of an order: the one at which it was observed to take effect if
-// that is possible, otherwise the earliest possible one.
+// points returns a moment for each operation of an order: the moment at which it was observed to take effect if that is
+// possible, otherwise the earliest possible moment.
 func points(order []operation) []int64 {
 	latest := make([]int64, len(order)) // the latest moment of each operation that precedes the ends of all later ones
 	bound := int64(never)

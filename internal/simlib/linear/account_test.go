@@ -108,7 +108,7 @@ func TestNewValueAndThenTheOldOne(t *testing.T) {
 	assert.Equal(t, `read by client 2 returned ""; new would have been correct`, broken.Describe(j))
 }
 
-func TestStatesAreReportedWhereNobodyKnowsTheAnswer(t *testing.T) {
+func TestStatesAreReportedIfNoRightResponseIsKnown(t *testing.T) {
 	j := judged(model.KeyValue[int](), func(h *check.History) {
 		h.Call(0, model.Put[int]{Key: "a", Value: 2}).Return(nil)
 		h.Call(1, model.Get{Key: "a"}).Return(model.Some(9))
@@ -119,7 +119,7 @@ func TestStatesAreReportedWhereNobodyKnowsTheAnswer(t *testing.T) {
 	assert.Equal(t, "get a by client 1 returned 9; the state must have been 2", broken.Describe(j))
 }
 
-func TestWhatWasDeniedAndTookEffectIsNamed(t *testing.T) {
+func TestARefusedOperationThatTookEffectIsNamed(t *testing.T) {
 	j := judged(model.Register(0), func(h *check.History) {
 		op := h.Call(0, model.Write[int]{Value: 1})
 		op.Refuse()
@@ -203,7 +203,7 @@ func TestAccountAgreesWithTheJudgement(t *testing.T) {
 func requireContradiction(t *rapid.T, j explore.Judged, c *linear.Contradiction) {
 	require.Contains(t, c.With, c.Operation)
 	end := checked(j, c.Operation).Return
-	// A call without an end by then may or may not have happened; if it did, it has its answer.
+	// A call that has not ended by then may or may not have happened; if it did, it has its recorded response.
 	history := func(of []int, right *int) (some, none []porcupine.Operation) {
 		for _, i := range of {
 			op := checked(j, i)

@@ -9,11 +9,11 @@ import (
 
 // Limits of what is reported.
 const (
-	maxReported   = 4  // right answers, and states
-	maxCandidates = 64 // candidate answers
+	maxReported   = 4  // right responses, and states
+	maxCandidates = 64 // candidate responses
 )
 
-// blame finds operations that contradict an unexplained answer, and answers that would have been right.
+// blame finds operations that contradict an unexplained response, and responses that would have been right.
 func (m *model) blame(operations []operation, found finding) *Contradiction {
 	history := m.subhistoryBefore(operations, found.blocked)
 	c := history.contradiction(answers(operations, history.last()))
@@ -46,8 +46,8 @@ func (c subhistory) contradiction(candidates []any) *Contradiction {
 	return found
 }
 
-// subhistory is the set of operations called before the end of the one whose response is unexplained. Those that end
-// later may be left out of an order.
+// subhistory is the set of operations that were called before the end of the subject, the operation whose response is
+// unexplained. Operations that end later may be left out of an order.
 type subhistory struct {
 	*model
 	operations []operation
@@ -64,7 +64,7 @@ func (m *model) subhistoryBefore(operations []operation, blocked *operation) sub
 	return c
 }
 
-// calledBefore returns the operations that were called before a moment. Those that end after it are optional.
+// calledBefore returns the operations that were called before a moment. Operations that end after it are optional.
 func calledBefore(operations []operation, moment int64) []operation {
 	before := make([]operation, 0, len(operations))
 	for _, op := range operations {
@@ -94,7 +94,7 @@ func (c subhistory) hasOrder() bool {
 
 // without returns the subhistory without the operation whose response is unexplained.
 func (c subhistory) without() subhistory {
-	if c.sorter != nil { // Only its response goes: the others may need a dequeue to have taken some value.
+	if c.sorter != nil { // Remove only its response: other operations may need this dequeue to have taken some value.
 		return c.with(func(op *operation) { op.optional = true })
 	}
 	c.operations = slices.DeleteFunc(slices.Clone(c.operations), c.isSubject)
@@ -108,12 +108,12 @@ func (c subhistory) with(change func(op *operation)) subhistory {
 	return c
 }
 
-// answered returns the subhistory with another answer.
+// answered returns the subhistory with another response for the subject.
 func (c subhistory) answered(output any) subhistory {
 	return c.with(func(op *operation) { op.output = output })
 }
 
-// anytime returns the subhistory as if the unexplained answer belonged to a call that began at the start and has no
+// anytime returns the subhistory as if the unexplained response belonged to a call that began at the start and has no
 // known end.
 func (c subhistory) anytime() subhistory {
 	free := c.with(func(op *operation) { op.call, op.end = 0, never })
@@ -121,9 +121,9 @@ func (c subhistory) anytime() subhistory {
 	return free
 }
 
-// minimize removes operations as long as the others still contradict the response: first halves, then single ones
-// until none can be removed. It repeats the last stage, because an operation may become removable only after
-// another has gone.
+// minimize removes operations as long as the remaining operations still contradict the response: first halves, then
+// single operations until none can be removed. It repeats the last stage, because an operation may become removable
+// only after another has gone.
 func (c subhistory) minimize() subhistory {
 	isKept := c.isSubject
 	if c.sorter != nil {

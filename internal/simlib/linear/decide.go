@@ -15,11 +15,11 @@ const (
 	trialsPerDeadState = 8
 )
 
-// Decide reports whether a model explains the operations. One that returns at math.MaxInt64 is pending: it may have
-// happened at any time after its call, or never.
+// Decide reports whether a model explains the operations. An operation that returns at math.MaxInt64 is pending: it may
+// have happened at any time after its call, or never.
 //
-// Its budget is about four million steps of the model, not a time, so a history always has the same judgement. Beyond
-// that it returns explore.Undecided.
+// The budget of Decide is about four million steps of the model, not a time, so a history always has the same
+// judgement. Beyond that it returns explore.Undecided.
 func Decide(model porcupine.Model, operations []porcupine.Operation) explore.Judgement {
 	return DecideUntil(model, operations, nil)
 }
@@ -55,7 +55,7 @@ func partsOf(m porcupine.Model, operations []porcupine.Operation) [][]porcupine.
 	return m.Partition(operations)
 }
 
-// pendingAsOptional returns the operations of a part in the order called. Those without an end are optional.
+// pendingAsOptional returns the operations of a part in the order called. It marks pending operations as optional.
 func pendingAsOptional(part []porcupine.Operation) []operation {
 	all := make([]operation, len(part))
 	for i, op := range part {

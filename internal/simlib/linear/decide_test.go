@@ -33,7 +33,7 @@ func objects() map[string]object {
 		set.inputs = append(set.inputs,
 			model.Add[int]{Value: v}, model.Remove[int]{Value: v}, model.Contains[int]{Value: v})
 	}
-	set.model.Partition = nil // all values are one: drawHistory has one state
+	set.model.Partition = nil // no partition by value, because drawHistory keeps a single state
 	return map[string]object{"register": register, "queue": queue, "set": set}
 }
 

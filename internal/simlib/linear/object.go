@@ -14,8 +14,8 @@ import (
 // history of such a model needs no search: it is decided by sorting.
 type Object struct {
 	IsQueue bool
-	// Blank returns the output of a read before the first write, given the initial state. ok is false if the state is
-	// not that of a register, or of an empty queue.
+	// Blank returns the output of a read before the first write, given the initial state. ok is false unless the state
+	// belongs to a register or to an empty queue.
 	Blank func(initial any) (output any, ok bool)
 	// Access says what an operation does.
 	Access func(input, output any) Access
@@ -112,7 +112,7 @@ func newSorter(m porcupine.Model) *sorter {
 // isComparable is false for a value that cannot be the key of a map, such as a slice in a Register[any].
 func isComparable(value any) bool { return value == nil || reflect.ValueOf(value).Comparable() }
 
-// decide is sort for a history that may have any operations, and whose ends all count.
+// decide is like sort, for a history that may have any operations, and whose ends all count.
 func (s *sorter) decide(operations []operation) ([]*operation, explore.Judgement) {
 	isRelaxed := false
 	for _, op := range operations {
@@ -129,8 +129,8 @@ func (s *sorter) decide(operations []operation) ([]*operation, explore.Judgement
 	return order, judgement
 }
 
-// sort returns an order of the operations, which must be sorted by their calls. An optional operation counts as one
-// without a response. A dequeue without a response may happen at any time after its call, even if it has an end. The
+// sort returns an order of the operations, which must be sorted by their calls. An optional operation is treated as if
+// it had no response. A dequeue without a response may happen at any time after its call, even if it has an end. The
 // judgement is explore.Undecided if a value that is read was written twice.
 func (s *sorter) sort(operations []operation) ([]*operation, explore.Judgement) {
 	h, judgement := s.groupByValue(operations)
@@ -156,7 +156,7 @@ func (s *sorter) sort(operations []operation) ([]*operation, explore.Judgement) 
 	return order, explore.Linearizable
 }
 
-// placement is the earliest moment at which an operation can happen after those that must precede it.
+// placement is the earliest moment at which an operation can happen, after the operations that must precede it.
 type placement struct {
 	op           *operation
 	at, deadline int64
@@ -178,7 +178,7 @@ type value struct {
 	ambiguous bool         // a later write has the same value
 }
 
-// grouped is a history by its values. Each list is in the order called.
+// grouped is a history grouped by its values. Each list is in the order called.
 type grouped struct {
 	values     []value
 	blankReads []*operation // they have seen the initial value, or an empty queue

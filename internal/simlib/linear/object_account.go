@@ -36,7 +36,7 @@ func (s *sorter) explain(operations []operation) (part Part, ok bool) {
 	if order, judgement = s.sort(history.without().operations); judgement == explore.Undecided {
 		return part, false
 	}
-	// From a dequeue on whose response came later, the order may disagree with that response.
+	// Cut the order at the first dequeue whose response came later, because it may disagree with that response.
 	known := slices.IndexFunc(order, func(op *operation) bool {
 		return op.optional && !op.lost && s.Access(op.input, op.output).Kind == Read
 	})
@@ -74,7 +74,8 @@ func (s *sorter) followEffects(operations []operation, order []*operation) []*op
 	return order
 }
 
-// firstUnexplained returns the operation at whose end the history stops having an order. There must be one.
+// firstUnexplained returns the operation at whose end the history stops having an order. The history must not be
+// linearizable.
 func (s *sorter) firstUnexplained(operations []operation) *operation {
 	byEnd := slices.Clone(operations)
 	slices.SortFunc(byEnd, func(a, b operation) int { return cmp.Compare(a.end, b.end) })
@@ -107,10 +108,11 @@ func (s *sorter) nearbyValues(order []*operation) []any {
 	return slices.Concat(before[:min(len(before), maxNearby)], behind[:min(len(behind), maxNearby)], []any{s.blank})
 }
 
-// dropValues removes all operations of a value at once, as long as the others still contradict the response: first half
-// of the values, then fewer. A queue's enqueue and dequeue may be far apart, and neither can be removed alone.
+// dropValues removes all operations of a value at once, as long as the remaining operations still contradict the
+// response: first half of the values, then fewer. A queue's enqueue and dequeue may be far apart, and neither can be
+// removed alone.
 func (c subhistory) dropValues() subhistory {
-	// Reads of the blank value, and those without a response, depend on no write: each is a group of its own.
+	// Reads of the blank value, and reads without a response, depend on no write: each is a group of its own.
 	groups, groupOf, count := map[any]int{}, map[int]int{}, 0
 	for _, op := range c.operations {
 		access := c.sorter.Access(op.input, op.output)

@@ -41,7 +41,7 @@ func (w workload) output(value int) any {
 	return model.Some(value)
 }
 
-// play returns a correct history.
+// play generates a linearizable history.
 func (w workload) play(random *rand.Rand) explore.Judged {
 	type client struct {
 		op     *check.Operation

@@ -16,8 +16,8 @@ type item struct {
 }
 
 // scheduleQueue places the operations of a queue. It orders the items, gives each dequeue that found nothing a moment
-// at which the queue can be empty, and then lets every other operation happen as early as these allow. If any order
-// exists, this one meets every deadline.
+// at which the queue can be empty, and then lets every other operation happen as early as these allow. If any valid
+// order exists, the resulting order meets the deadline of every operation.
 func (h grouped) scheduleQueue() (placed []placement, ok bool) {
 	items, unused, ok := h.items()
 	if !ok {
@@ -104,8 +104,9 @@ func emptyMoments(items []*item, dequeues []*operation) (placed []placement) {
 }
 
 // orderItems returns the items, which are sorted by inBy, in the order in which they pass through the queue. An item
-// can be next if no other is in the queue before its enqueue is called. Of these, the one that can leave first delays
-// the others least. The result is incomplete if an item was dequeued before its enqueue was called.
+// can be next if no other item is certainly in the queue before its enqueue is called. Among such items, orderItems
+// takes the item that can leave first, because that delays the rest least. The result is incomplete if an item was
+// dequeued before its enqueue was called.
 func orderItems(items []*item) []*item {
 	uncalled := slices.Clone(items)
 	slices.SortFunc(uncalled, func(a, b *item) int { return byCall(*a.enqueue, *b.enqueue) })

@@ -10,12 +10,12 @@ import (
 // 1997). A write and its reads follow each other without another write between them, so only the values need an order.
 //
 // Value a must precede value b if an operation of a ends before an operation of b is called. Unless b must also precede
-// a, which no order allows, the zone of a then sorts before the zone of b. So if any order exists, this one meets every
-// deadline.
+// a, which no order allows, the zone of a then sorts before the zone of b. So if any valid order exists, the order of
+// the zones meets the deadline of every operation.
 func (h grouped) scheduleRegister() (placed []placement, ok bool) {
 	type zone struct {
 		*value
-		from, to int64 // the first end and the last call of the value's operations, whichever is earlier first
+		from, to int64 // the first end and the last call of the value's operations, in ascending order
 	}
 	zones := make([]zone, 0, len(h.values))
 	for i := range h.values {

@@ -45,15 +45,15 @@ func newModel(original porcupine.Model) *model {
 type finding struct {
 	whole   bool
 	order   []operation // explains every response before blocked's response, or all responses
-	blocked *operation  // the first operation with an unexplained answer; nil if whole, or if no trials were left
+	blocked *operation  // the first operation with an unexplained response; nil if whole, or if no trials were left
 	states  []any       // the states in which blocked was tried
 }
 
-// search searches for an order like porcupine does: it places one operation after the other, and backtracks
-// when none can follow. It remembers how far it came: the first end that no attempt passes belongs to the
-// unexplained answer. Operations that are over first, by their effect or their response, are tried first.
+// search searches for an order like porcupine does: it places one operation after the other, and backtracks when none
+// can follow. It remembers how far it came: the first end that no attempt passes belongs to the unexplained response.
+// Operations that are over first, by their effect or their response, are tried first.
 //
-// The operations must be sorted by their calls. Optional ones may be placed or not.
+// The operations must be sorted by their calls. Optional operations may be placed or not.
 func (m *model) search(operations []operation) finding {
 	s := m.newSearch(operations)
 	if s.placeAll(m.Init(), nil) {
@@ -86,7 +86,7 @@ type search struct {
 	states   []any
 }
 
-// entry is the call or the end of an operation, in a linked list of those not placed.
+// entry is the call or the end of an operation, in a linked list of the entries that are not placed yet.
 type entry struct {
 	op         *operation
 	position   int64

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// InputText returns the input of an operation as text. A struct that does not format itself gets the name of its
-// type, which often is all that distinguishes two kinds of operations: "take{7}".
+// InputText returns the input of an operation as text. A struct without a String method gets the name of its type,
+// which often is all that distinguishes two kinds of operations: "take{7}".
 func InputText(op trace.Operation) string {
 	switch op.Input.(type) {
 	case fmt.Stringer, fmt.Formatter, error:

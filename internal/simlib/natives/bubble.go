@@ -7,11 +7,11 @@ type Bubble struct {
 	// virtual time. If it is nil, that clock stands still, as the machine's clock nearly does in an ordinary run.
 	Settle func()
 
-	HasWorld  bool // a World runs; one that its tasks make leaves the clock alone
+	HasWorld  bool // a World is running; a nested World that its tasks create leaves the clock alone
 	IsAllowed bool // a World with Config.AllowNative has run
 
-	// Caught is set if a World has caught a goroutine or a timer in the act. The run's own failure may be another one,
-	// because its task can continue until it next calls the Env.
+	// Caught is set if a World has detected the use of a native goroutine or timer. The run may report a different
+	// failure, because its task can continue until it next calls the Env.
 	Caught *Catch
 }
 

@@ -5,7 +5,7 @@ import "encoding/binary"
 // A direct call is an opcode, and the distance from the end of the instruction in 32 bits.
 const callOpcode, callSize, callAlignment = 0xe8, 5, 1
 
-// callTarget returns the address that the instruction at pc calls, or 0 if it is no direct call.
+// callTarget returns the address that the instruction at pc calls, or 0 if it is not a direct call.
 func callTarget(instruction []byte, pc uintptr) uintptr {
 	if instruction[0] != callOpcode {
 		return 0

@@ -5,7 +5,7 @@ import "encoding/binary"
 // A direct call (BL) is an opcode of 6 bits, and the distance in instructions in 26 bits.
 const callOpcode, distanceBits, callSize, callAlignment = 0b100101, 26, 4, 4
 
-// callTarget returns the address that the instruction at pc calls, or 0 if it is no direct call.
+// callTarget returns the address that the instruction at pc calls, or 0 if it is not a direct call.
 func callTarget(instruction []byte, pc uintptr) uintptr {
 	word := binary.LittleEndian.Uint32(instruction)
 	if word>>distanceBits != callOpcode {

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	maxSteps = 10_000 // no further seed is probed once the seeds so far have had so many steps
+	maxSteps = 10_000 // no further seed is probed once the runs have taken this many steps in total
 	controls = 4      // further runs of each kind, before a difference counts
 )
 
@@ -73,7 +73,7 @@ func isSame(a, b explore.Outcome) bool {
 }
 
 // explain describes how a seed depends on the clock. It returns "" if the difference has another cause, such as the
-// order of a map: the search compares runs, too, and its doctor finds those.
+// order of a map: the search compares runs, too, and package doctor finds such causes.
 func (c comparison) explain(seed uint64) (problem string) {
 	still := c.run(seed, trace.All, nil)
 	for range controls {

@@ -85,7 +85,7 @@ func (r Request) run(ctx context.Context, args []string) (output string, _ error
 	return out.String(), nil
 }
 
-// whyEnded says why a process has not answered.
+// whyEnded says why a process has not responded.
 func whyEnded(output string, notStarted error) string {
 	if notStarted != nil {
 		return notStarted.Error()
@@ -106,7 +106,8 @@ func whyEnded(output string, notStarted error) string {
 	return "the probe has not got through the test: give this check a subtest of its own"
 }
 
-// Requested returns the request, if this process was started to serve one. It must then run no other check.
+// Requested returns the request, if this process was started to serve a probe. The process must then run no other
+// check.
 func Requested() (r Request, is bool) {
 	text := os.Getenv(requestVariable)
 	return r, text != "" && json.Unmarshal([]byte(text), &r) == nil
@@ -135,8 +136,9 @@ func (r Request) Serve(t *testing.T, bodyOf func(scenario string) func(*check.Ru
 	})
 }
 
-// blockFinalizers keeps finalizers and cleanups from running: they are outside the bubble, so one that touches a
-// channel of a run would be a fatal error. With GOMAXPROCS=1, one goroutine runs all of each kind.
+// blockFinalizers keeps finalizers and cleanups from running. They run outside the bubble, so touching a channel of a
+// run would be a fatal error. With GOMAXPROCS=1, one goroutine runs all finalizers and another runs all cleanups, so
+// blocking one function of each kind blocks them all.
 func blockFinalizers() {
 	blocked := make(chan struct{})
 	block := func(*string) {

@@ -70,7 +70,8 @@ type suspects struct {
 	known map[string]bool     // the goroutines and folders that have been examined
 }
 
-// add notes what a line of the user does. The timers of a library's goroutine have no such line, but its start has.
+// add notes what a line of the user's code does. The stack of a timer in a library's goroutine has no such line, but
+// the stack that started the goroutine does.
 func (s suspects) add(line frames.Line, deed string) {
 	if natives.OwnerOf(line) == natives.User {
 		s.deeds[line.String()] = append(s.deeds[line.String()], deed)
@@ -93,7 +94,7 @@ func (s suspects) addGoroutines() {
 	}
 }
 
-// addTimer examines the stack of an allocation.
+// addTimer adds a suspect if the stack of an allocation shows that a timer was created.
 func (s suspects) addTimer(stack natives.Stack) {
 	timers := []string{"time.NewTimer", "time.AfterFunc", "time.NewTicker", "time.Sleep"}
 	at := slices.IndexFunc(stack, func(l frames.Line) bool { return slices.Contains(timers, l.Function) })
@@ -111,7 +112,7 @@ var linkedRead atomic.Pointer[string]
 // noteLinkedRead makes a call of the runtime's clock appear in the memory profile.
 func noteLinkedRead() { linkedRead.Store(new(string)) }
 
-// addLinkedRead examines the stack of an allocation.
+// addLinkedRead adds a suspect if the stack of an allocation comes from noteLinkedRead.
 func (s suspects) addLinkedRead(stack natives.Stack) {
 	if !stack.Has(runtime.FuncForPC(reflect.ValueOf(noteLinkedRead).Pointer()).Name()) {
 		return
@@ -148,8 +149,8 @@ func (s suspects) addClockReads(ran, onlyIn map[string][]int) {
 	}
 }
 
-// clockReadsIn returns the uses of time.Now, Since and Until in a folder. If ran is not nil, it returns only those in
-// declarations that have one of its lines.
+// clockReadsIn returns the uses of time.Now, Since and Until in a folder. If ran is not nil, it returns only the uses
+// in declarations that contain a line listed in ran.
 func clockReadsIn(folder string, ran map[string][]int) (reads []frames.Line) {
 	files, _ := filepath.Glob(filepath.Join(folder, "*.go")) // Without its source, a folder has no suspects.
 	positions := token.NewFileSet()

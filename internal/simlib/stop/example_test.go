@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A failure file has the choices of a run; without any, it is the default one.
+// A failure file has the choices of a run. A file without choices replays the default run.
 func ExamplePoint_Replay() {
 	file := explore.File{Scenario: "pause"}
 	text, _ := stop.Point{Text: "ann start"}.Replay(file, func(r *check.Run) {

@@ -1,9 +1,9 @@
 // Package stop replays a simulation up to a Point, and describes the World there.
 //
-// A Point is a step, or an event with some text. The command `windtunnel replay` and the flags of package simtest have
-// it in common: one replays scenarios of windtunnel itself, the others those of a test.
+// A Point is a step, or an event with some text. The command `windtunnel replay` uses it for the scenarios of
+// windtunnel itself, and the flags of package simtest use it for the scenarios of a user's test.
 //
-// Not promised: that a run reaches the Point. Code that has changed may take other steps.
+// A run may not reach the Point, because code that has changed may take other steps.
 package stop
 
 import (

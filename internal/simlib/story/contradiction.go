@@ -63,7 +63,7 @@ func (s Story) contradictions(b *strings.Builder) (first time.Duration, c citati
 	return first, c
 }
 
-// contradiction shows the operations that contradict a response, and those that are concurrent with it.
+// contradiction shows the operations that contradict a response, and the operations that are concurrent with it.
 func contradiction(b *strings.Builder, judged explore.Judged, part linear.Part) citation {
 	fmt.Fprintf(b, "%s\n", oneLine(part.Broken.Describe(judged)))
 	table := newTable()
@@ -98,7 +98,7 @@ func contradiction(b *strings.Builder, judged explore.Judged, part linear.Part) 
 	return citation{judged.Operations, append(cited, concurrent...)}
 }
 
-// answeredAt returns the time at which an operation was answered.
+// answeredAt returns the time at which an operation got its response.
 func answeredAt(op trace.Operation) string {
 	if op.Ending == trace.Returned {
 		return when(op.Ended.At)

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// kept returns the story of a run whose clients call the operations in ask.
+// kept returns the story of a run whose clients call the operations in query.
 func kept(query func(h *check.History, sleep func())) story.Story {
 	o := check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
 		w, h := r.World(sim.Config{}), r.NewHistory()
@@ -76,7 +76,7 @@ func TestManyContradictionsAreReported(t *testing.T) {
 	assert.Contains(t, text, "\nand more, on the page\n")
 }
 
-func TestAStoryShowsWhatHappenedBeforeTheWrongAnswer(t *testing.T) {
+func TestAStoryShowsWhatHappenedBeforeTheWrongResponse(t *testing.T) {
 	text := kept(func(h *check.History, sleep func()) {
 		h.Call(0, model.Put[string]{Key: "a", Value: "1"}).Return(nil)
 		sleep()

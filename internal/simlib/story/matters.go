@@ -28,7 +28,7 @@ func (s Story) matters(b *strings.Builder) {
 		lines[len(lines)-1] = append(lines[len(lines)-1], c)
 	}
 	table, left := newTable(), len(described)
-	for _, line := range mostTelling(lines, s.Outcome.Failure.At) {
+	for _, line := range mostInformative(lines, s.Outcome.Failure.At) {
 		text := line[0].Text
 		if len(line) > 1 {
 			text += fmt.Sprintf(" (%d choices)", len(line))
@@ -42,9 +42,9 @@ func (s Story) matters(b *strings.Builder) {
 	table.write(b)
 }
 
-// mostTelling returns at most maxChoices of the lines, in their order. It prefers the settings and faults before the
-// failure, for up to three quarters of the lines, and then what is nearest to the failure.
-func mostTelling(lines [][]trace.Choice, failedAt time.Duration) [][]trace.Choice {
+// mostInformative returns at most maxChoices of the lines, in their order. It prefers the settings and faults before
+// the failure, for up to three quarters of the lines, and then the lines that are nearest in time to the failure.
+func mostInformative(lines [][]trace.Choice, failedAt time.Duration) [][]trace.Choice {
 	end := len(lines)
 	for end > maxChoices && lines[end-1][0].At > failedAt {
 		end--
@@ -86,7 +86,7 @@ func (s Story) Matters() string {
 			return text + ":"
 		}
 	}
-	if slices.ContainsFunc(s.Outcome.Trace, isFault) { // the faults of the scenario's own script are no choices
+	if slices.ContainsFunc(s.Outcome.Trace, isFault) { // the faults of the scenario's own script are not choices
 		return text + ":"
 	}
 	return text + "; no fault is needed:"
@@ -162,7 +162,7 @@ func nodeOf(lane string) string {
 	return node
 }
 
-// concerns reports whether an event belongs to one of the nodes, or is the loss of a message from or to one.
+// concerns reports whether an event belongs to one of the nodes, or is the loss of a message from or to such a node.
 func concerns(e trace.Event, nodes []string) bool {
 	if len(nodes) == 0 || e.Kind == trace.Fail || slices.Contains(nodes, nodeOf(e.Lane)) {
 		return true

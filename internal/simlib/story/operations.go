@@ -21,7 +21,7 @@ const maxOperationRows = 40
 // citation is the operations that a story names for a wrong response.
 type citation struct {
 	history []trace.Operation
-	cited   []int // the operation with the wrong response, then the others, the most informative first
+	cited   []int // the operation with the wrong response, then the other operations, the most informative first
 }
 
 // operationRow is a line about an operation.
@@ -56,7 +56,8 @@ func (s Story) operationEvents(b *strings.Builder, c citation) bool {
 	shown := 0
 	for _, i := range c.cited {
 		own := s.rowsOf(c.history[i], actions[i], until)
-		if shown == 0 && len(own) > maxOperationRows { // The first attempt and the last ones say most.
+		// The first attempt and the last attempts are the most informative.
+		if shown == 0 && len(own) > maxOperationRows {
 			cut := len(own) - maxOperationRows
 			own = slices.Delete(own, maxOperationRows/2, maxOperationRows/2+cut)
 			own[maxOperationRows/2].text += fmt.Sprintf(" (after %d events that are left out)", cut)
@@ -130,7 +131,7 @@ func (s Story) rowsOf(op trace.Operation, actions []race.Action, until uint64) [
 	return rows
 }
 
-// moreOnDisk counts the disk operations with which a task continues in the instant of the first.
+// moreOnDisk counts the further disk operations that a task makes at the same virtual time as first.
 func moreOnDisk(first race.Action, later []race.Action) (n int) {
 	for _, a := range later {
 		if a.Task != first.Task || a.Kind == trace.Step {

@@ -34,7 +34,7 @@ var tickets = porcupine.Model{Init: func() any { return 0 }, Step: func(state, _
 	return output == state.(int)+1 || output == check.NoAnswer{}, state.(int) + 1
 }}
 
-// serveTickets counts every request, also the first ones, which fail. The request "slow" takes a minute.
+// serveTickets counts every request, including the first few, which fail. The request "slow" takes a minute.
 func serveTickets(env core.Env, failures int) {
 	count := 0
 	_, _ = rpc.Start(env, ":1", rpc.Config{}, func(n *rpc.Node) {

@@ -35,7 +35,7 @@ type Story struct {
 	Replay   string // command that replays the run; may be empty
 	Remark   string // an additional line before the command; may be empty
 
-	// Shrunk is the number of choices before the run was reduced to those that matter; 0 if it was not reduced.
+	// Shrunk is the number of choices that the run had before shrinking; 0 if it was not shrunk.
 	Shrunk int
 	Runs   int // number of runs that shrinking took; 0: it was done earlier
 	// Unverified is the number of remaining choices that are not known to matter.
@@ -236,10 +236,10 @@ func (s Story) faults(b *strings.Builder) {
 	table.write(b)
 }
 
-// events lists the last events until a time: for an illegal history, the time of the wrong response; for a
-// run without progress, the time since when; otherwise the end of the run. It omits steps,
-// because what a task did in a step has its own lines, and faults, which are listed above. For a reduced run, it lists
-// only events of the nodes that the choices or the failure concern.
+// events lists the last events up to the time until. For a non-linearizable history, that is the time of the wrong
+// response. For a run without progress, it is when progress stopped. Otherwise it is the end of the run. events omits
+// steps, because what a task did in a step has its own lines, and faults, which are listed above. For a reduced run, it
+// lists only events of the nodes that the choices or the failure concern.
 func (s Story) events(b *strings.Builder, until time.Duration) {
 	nodes, suffix := s.involved(), ""
 	if len(nodes) > 0 {

@@ -17,8 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// golden compares a story with the one on disk. Every caller also asserts what the story must say, so that
-// rewriting the files cannot hide a worse story.
+// golden compares a story with its golden file. Every caller also asserts what the story must say, so that rewriting
+// the files cannot hide a worse story.
 func golden(t *testing.T, name, text string) {
 	t.Helper()
 	path := filepath.Join("testdata", name+".txt")

@@ -25,8 +25,8 @@ const (
 
 // Summary returns the failure and the few events that led to it, in lines of at most the given number of columns (at
 // least 60). They are the events with which the HTML report of package timeline opens. A choice that matters is marked
-// with ">", and the event at which the failure shows with "!". A "first difference" is one from the closest run that
-// passes.
+// with ">", and the event at which the failure shows with "!". The label "first difference" marks where the run departs
+// from the closest run that passes.
 func (s Story) Summary(columns int) string {
 	columns = max(columns, minColumns)
 	var b strings.Builder
@@ -122,7 +122,8 @@ func (s Story) summaryRows(r race.Race) []summaryRow {
 	return rows
 }
 
-// shortLane leaves out the middle of a long lane: its node and the end of its task tell it from others.
+// shortLane leaves out the middle of a long lane name. The node and the end of the task's name are enough to identify
+// it.
 func shortLane(lane string) string {
 	parts := strings.Split(lane, "/")
 	if utf8.RuneCountInString(lane) > maxLaneColumns && len(parts) > 2 {

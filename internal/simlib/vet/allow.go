@@ -21,9 +21,9 @@ const (
 // World, although its package as a whole does not.
 func InWorld(file *ast.File) bool { return directive(file, worldDirective) != nil }
 
-// checkedFiles returns the files of a package that are checked by default. These are all files; but if a comment
-// above the package clause of one of them contains //simvet:outside, they are only those with //simvet:world.
-// The //simvet:outside comment must give a reason.
+// checkedFiles returns the files of a package that are checked by default. Normally these are all files. If a comment
+// above the package clause of any file contains //simvet:outside, they are only the files with //simvet:world. The
+// //simvet:outside comment must give a reason.
 func checkedFiles(files []*ast.File) (selected []*ast.File, reports []report) {
 	outside := false
 	for _, file := range files {
@@ -64,8 +64,8 @@ type exception struct {
 	used    bool
 }
 
-// applyExceptions removes the reports that an exception covers, and adds one for each exception that has no reason or
-// covers nothing.
+// applyExceptions removes the reports that an exception covers, and adds a report for each exception that has no reason
+// or covers nothing.
 func applyExceptions(fset *token.FileSet, file *ast.File, reports []report) []report {
 	exceptions := exceptionsIn(fset, file)
 	var kept []report

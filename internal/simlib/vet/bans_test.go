@@ -38,7 +38,7 @@ func TestFindingsNameWhatTheyAreAbout(t *testing.T) {
 	}
 }
 
-// Every row of the tables must have a planted use, because a typing mistake in a symbol would ban nothing.
+// The test data must deliberately use every row of the tables, because a typing mistake in a symbol would ban nothing.
 func TestEveryBanIsPlanted(t *testing.T) {
 	planted, err := os.ReadFile(filepath.FromSlash("../../../sim/simvet/testdata/src/planted/symbols.go"))
 	require.NoError(t, err)

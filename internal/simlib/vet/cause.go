@@ -39,7 +39,7 @@ func (r reason) cause() Cause {
 	}
 }
 
-// A violation is a finding without its position. One that is about an exception has only a message.
+// A violation is a finding without its position. A violation about a //simvet:allow comment has only a message.
 type violation struct {
 	message  string
 	what     string

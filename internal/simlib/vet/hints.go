@@ -12,7 +12,7 @@ type Symptom int
 // The symptoms that a finding can explain.
 const (
 	Divergence   Symptom = iota // a seed has two traces
-	NoTask                      // a goroutine that is no task has called the Env
+	NoTask                      // a goroutine that is not a task has called the Env
 	RealDeadline                // a task has waited under a deadline of the machine's clock
 )
 

@@ -1,6 +1,6 @@
 package vet
 
-// libraries returns the bans of common libraries, of which other parts fit into a World.
+// libraries returns the banned symbols of common libraries whose other parts may be used in a World.
 func libraries() (bans []ban) {
 	add := func(prefix, instead string, why reason, names ...string) {
 		for _, name := range names {

@@ -19,8 +19,8 @@ import (
 )
 
 // Everything loads the package that pattern names in dir, and checks all of its files, whatever its comments say about
-// Worlds. With tests, that includes its test files. The error names what does not compile; the findings are then those
-// of the rest.
+// Worlds. With tests, that includes its test files. The error names what does not compile; the findings then cover the
+// code that does compile.
 //
 // It reads the compiler's export data with package go/importer, so the go command must be of the release that has built
 // this program. That holds for a test. Package simvet has the loader for other cases.

@@ -12,10 +12,11 @@ import (
 	"strings"
 )
 
-// Quick reads the files of a folder, with tests, and reports what makes the runs of a World differ: banned symbols and
-// go statements in the functions that take a core.Env and in those that they call, and package variables that these
-// use and that are drawn when the process starts. It takes milliseconds, because it needs no types: a test can name
-// the likely cause when something is odd. [Check] also finds locks, channels, the order of maps and shared state.
+// Quick reads the files of a folder, with tests, and reports what makes the runs of a World differ. It examines the
+// functions that take a core.Env, and their callees. There it finds banned symbols, go statements, and uses of package
+// variables that are initialized with a random number or the time. It takes milliseconds, because it needs no types, so
+// a failing test can afford to call it for a hint. [Check] also finds locks, channels, the order of maps and shared
+// state.
 func Quick(folder string) []Finding { return quickIn(folder, "") }
 
 // quickIn is Quick for the code that a function reaches, or for all code if function is empty.
@@ -208,7 +209,8 @@ func (f quickFile) timeoutOfClient(n ast.Node) string {
 }
 
 // methodOfLibrary returns the banned method that a node calls. Without types, that is a method of this name in a
-// library that the file imports. The Wait of a core.Signal has two arguments, and that of a core.Group none.
+// library that the file imports. The Wait methods of package core are recognized by their arguments: core.Signal.Wait
+// has two, and core.Group.Wait has none.
 func (f quickFile) methodOfLibrary(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {

@@ -74,8 +74,8 @@ func isSafeLibraryValue(t types.Type) bool {
 	return false
 }
 
-// packageVariableWrites returns the package variables that some file of the package might change. The only uses
-// that cannot change one are reading an element, a field or the length, ranging, and copying a plain value.
+// packageVariableWrites returns the package variables that some file of the package might change. The only uses that
+// cannot change a variable are reading an element, a field or the length, ranging, and copying a plain value.
 func (v *checker) packageVariableWrites(files []*ast.File) map[types.Object]bool {
 	written := map[types.Object]bool{}
 	for _, file := range files {

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A feature that no generated job or policy has meets no fault, and the model never checks it.
+// A feature that no generated job or policy has is never tested under faults, and the model never checks it.
 func TestEveryFieldIsDrawn(t *testing.T) {
 	drawn := map[string]bool{}
 	for seed := range uint64(200) {
@@ -24,7 +24,7 @@ func TestEveryFieldIsDrawn(t *testing.T) {
 			spec := NewJobs(r, topo.Shape{Datacenters: 2, Workers: 2, Cores: 2}, nil, nil).Job("j")
 			rights := NewPolicy(r).Rights(topo.Client(2))
 			if rights.Check != nil {
-				_ = rights.Check(&spec) // for what it adds
+				_ = rights.Check(&spec) // called only for the fields that it adds to spec
 			}
 			mark(drawn, reflect.ValueOf(spec))
 			mark(drawn, reflect.ValueOf(rights))

@@ -51,7 +51,7 @@ type Jobs struct {
 }
 
 // NewJobs draws the features of a run on a cluster. A workflow takes one of the durations, and most jobs have one of
-// the margins between the end of their load and their deadline; both have defaults.
+// the margins between the end of their load and their deadline. Both lists have defaults.
 func NewJobs(r *check.Run, shape topo.Shape, durations, margins []time.Duration) *Jobs {
 	if durations == nil {
 		durations = []time.Duration{2 * time.Second, time.Second, 6 * time.Second, 6 * time.Second}
@@ -81,7 +81,7 @@ func (g *Jobs) Compete() { g.features = []feature{placement, queueing} }
 // CompeteForCores is like Compete for jobs that share their target and have the same priority.
 func (g *Jobs) CompeteForCores() { g.features = []feature{placement} }
 
-// with draws one of the values if the run has a feature, and otherwise returns the first one.
+// with draws one of the values if the run has a feature, and otherwise returns the first value.
 func with[T any](g *Jobs, f feature, name string, values ...T) T {
 	if !slices.Contains(g.features, f) {
 		return values[0]

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// JobFile is a job as a user writes it. Its main workflow is "wf", and the others are like that one.
+// JobFile is a job as a user writes it. Its main workflow is "wf", and the other workflows are derived from it.
 type JobFile struct {
 	Rate             int // arrivals a second, in an open model
 	Duration, WarmUp time.Duration
@@ -44,7 +44,7 @@ type JobFile struct {
 // Model is the shape of a workflow's load.
 type Model string
 
-// The open models, and the closed ones.
+// The open models, which have a rate, and the closed models, which have users.
 const (
 	ConstantRate Model = ""
 	Ramp         Model = "a ramp"
@@ -79,8 +79,8 @@ func NewJobFile(run *check.Run, datacenters []string, cores int, duration time.D
 	return f
 }
 
-// Widen draws the rest of the grammar of job files. A test fails if a key or a figure is never drawn. Only models
-// limits it, unless it is empty. Set HasSequel, HasTwin and HasLogin first.
+// Widen draws the rest of the grammar of job files. A test fails if a key or a figure is never drawn. If models is not
+// empty, the model is drawn from that list. Set HasSequel, HasTwin and HasLogin first.
 func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 	const ms, s = time.Millisecond, time.Second
 	if len(models) == 0 {
@@ -106,7 +106,8 @@ func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 			f.Steps[0].RenewOn, f.Steps[2].Tries, f.Steps[2].TryPause = "401", 3, think
 		}
 	}
-	f.Timeout = check.Draw(run, "requests time out after", s, 1250*ms) // The middle of its bin is below the second.
+	// 1250 ms covers the case of a timeout that lies above the middle of its histogram bin.
+	f.Timeout = check.Draw(run, "requests time out after", s, 1250*ms)
 	f.IsShared = f.HasTwin && f.Model != Iterations && check.Draw(run, "workflows share their load", false, true)
 	f.MaxDelay = check.Draw(run, "the generator may be late by", 10*s, 2*s, 2*s)
 	f.Limits = check.Draw(run, "the file states", nil, nil, nil, map[string]float64{"failed": 0.05},

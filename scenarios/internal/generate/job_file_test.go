@@ -32,7 +32,7 @@ var notDrawn = map[string]string{
 }
 
 // A key or a figure that is never drawn is never compared with the target's log. The keys that only a real engine
-// understands are drawn by the plans for the shipped command.
+// understands are drawn by the end-to-end tests of the real command instead.
 func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 	plans, err := plan.Read("../../../internal/dev/e2e/deployed/testdata/plans/*.yaml")
 	require.NoError(t, err)
@@ -88,7 +88,7 @@ func addKeys(to map[string]bool, above string, n *yaml.Node) {
 	}
 }
 
-// mapping returns keys with their values in the flow style. It leaves out those with a zero value.
+// mapping returns keys with their values in YAML's flow style. It leaves out the keys with a zero value.
 func mapping(pairs ...any) string {
 	var all []string
 	for pair := range slices.Chunk(pairs, 2) {

@@ -16,10 +16,10 @@ import (
 // Threshold is a condition of a job file.
 type Threshold struct {
 	Figure Figure
-	// These name the part of the job; an empty one stands for all. Team is the value of the tag "team".
+	// These select the part of the job; an empty field selects all. Team is the value of the tag "team".
 	Workflow, Datacenter, Step, Team string
 
-	Operator string  // empty for the usual one of the figure
+	Operator string  // empty for the figure's usual operator
 	Limit    float64 // in the unit of the figure
 	Aborts   bool    // crossing the threshold aborts the job, from AbortAfter on
 }
@@ -46,7 +46,7 @@ var (
 	perSecond  = Figure{"rate", threshold.PerSecond, 0, "/s", ">"}
 )
 
-// Named returns one of the figures that presets name.
+// Named returns the figure with a name, for the presets of generated scenarios.
 func Named(name string) Figure {
 	all := []Figure{errorCount, errorRate, requests, slowest, p95}
 	return all[slices.IndexFunc(all, func(f Figure) bool { return f.Name == name })]
@@ -67,7 +67,8 @@ func (f *JobFile) drawUsualThresholds(run *check.Run) {
 	}
 }
 
-// drawAnyThresholds draws any figures of any parts. Each threshold is checked by itself, so many find more than a few.
+// drawAnyThresholds draws thresholds on arbitrary figures and parts of the job. Each threshold is checked by itself, so
+// a run with many thresholds finds more bugs.
 func (f *JobFile) drawAnyThresholds(run *check.Run) {
 	timeout := float64(f.RequestTimeout().Milliseconds())
 	figures := []Threshold{
@@ -107,7 +108,7 @@ func (f *JobFile) drawAnyThresholds(run *check.Run) {
 // Covers reports whether the threshold is about the requests of a workflow's step. A workflow without steps has one
 // step without a name.
 func (t Threshold) Covers(w *protocol.WorkflowSpec, step load.Step) bool {
-	tags := slices.Concat(step.Tags, w.Tags, []load.Tag{{}}) // The tag of a step replaces that of its workflow.
+	tags := slices.Concat(step.Tags, w.Tags, []load.Tag{{}}) // The tag of a step overrides the tag of its workflow.
 	return cmp.Or(t.Workflow, w.Name) == w.Name && cmp.Or(t.Step, step.Name) == step.Name &&
 		cmp.Or(t.Team, tags[0].Value) == tags[0].Value
 }

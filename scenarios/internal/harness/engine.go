@@ -90,7 +90,8 @@ func (e serviceEngine) Run(ctx context.Context, env core.Env, a load.Assignment,
 
 func (r *serviceRun) elapsed(at core.Instant) time.Duration { return r.From + at.Sub(r.Start) }
 
-// nextArrival returns when to look for arrivals again. To save steps, it polls for changes only after the first one.
+// nextArrival returns when to look for arrivals again. To save steps, it polls for changes of the plan only after the
+// first change.
 func (r *serviceRun) nextArrival(now core.Instant) (at core.Instant, hasMore bool) {
 	switch {
 	case r.crowd != nil:

@@ -14,7 +14,7 @@ import (
 type Service struct {
 	Latency time.Duration
 	Stalls  []load.Stall
-	// StallsOnly names the only worker whose requests meet the Stalls. If it is empty, those of all workers do.
+	// StallsOnly names the only worker whose requests meet the Stalls. If it is empty, the requests of all workers do.
 	StallsOnly string
 	// Interval is the least time between two responses, so that further requests queue up. 0: there is no queue.
 	Interval time.Duration
@@ -28,7 +28,7 @@ type Service struct {
 type Trouble struct {
 	Kind      TroubleKind
 	From, For time.Duration
-	// These select the requests; an empty one stands for all.
+	// These select the requests; an empty field selects all.
 	Workflow, Step string
 	OfOneUser      bool // the first user of each worker, as with a locked account
 }
@@ -84,7 +84,7 @@ func (s *Service) respond(r *invariant.Request, at, timeout time.Duration) (caus
 	return ""
 }
 
-// queue returns how long a request waits for earlier ones.
+// queue returns how long a request waits for earlier requests.
 func (s *Service) queue(now time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()

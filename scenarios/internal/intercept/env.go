@@ -1,7 +1,7 @@
 // Package intercept shows a scenario each blocking call of a role, and each task that a role starts.
 //
 // [Env] wraps the environment of a simulated node. It asks a [Director] before each call, so that a fault can be aimed
-// at it, and reports how the call has ended. Calls are found by their stacks, so a new one needs no entry in a list.
+// at it, and reports how the call has ended. Calls are found by their stacks, so a new call needs no entry in a list.
 // The package injects no fault in the network or the nodes, and sees no call that does not go through core.Env.
 package intercept
 
@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// Event is what a call can meet.
+// Event is something that can happen to a call while it blocks.
 type Event string
 
 // The events.
@@ -30,8 +30,8 @@ func State(place string, e Event) string { return place + " meets " + string(e) 
 
 // Director decides about the calls of one node. Its methods are called in the node's tasks, and must not block.
 type Director interface {
-	// Aim is called before a blocking call, and may inject a fault. If it returns true, the call is to last: a Send
-	// finds no connection until its context ends, and a new task begins late.
+	// Aim is called before a blocking call, and may inject a fault. If it returns true, the call stalls: a Send finds
+	// no connection until its context ends, and a new task begins late.
 	Aim(*Site) (stalls bool)
 	// Met is called when a call has met an event.
 	Met(*Site, Event)

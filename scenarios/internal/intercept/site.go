@@ -33,12 +33,12 @@ func Place(file string, line int) string {
 type Site struct {
 	// Places has the innermost call first. A role may get to one call within another, by a callback.
 	Places []string
-	// Function is the name of the function with the innermost call. Unlike a line, it outlasts most edits.
+	// Function is the name of the function with the innermost call. Unlike a line number, it survives most edits.
 	Function string
 	// Retrier names the caller of a function that waits, and tries again, if it finds a queue full; it may be empty.
 	Retrier string
 
-	isOfDisk bool // the task waits for a simulated disk, whose sleep is no timeout
+	isOfDisk bool // the task waits for a simulated disk, whose sleep is not a timeout
 }
 
 type stack [40]uintptr

@@ -11,9 +11,9 @@ import (
 )
 
 // aggregateOnce checks the aggregates of each workflow. Revision 1 is made once, before the job's end, and later
-// revisions only after it, each with at least one more datacenter and all earlier ones. When the gate forgets a
-// job, every complete datacenter must be in an aggregate. A datacenter is complete when its result has arrived
-// and each of its attempts is closed or applied to its end.
+// revisions only after it. Each revision has the datacenters of the previous revision, and at least one more. When the
+// gate forgets a job, every complete datacenter must be in an aggregate. A datacenter is complete when its result has
+// arrived and each of its attempts is closed or applied to its end.
 type aggregateOnce struct {
 	workflows orderedMap[workflowKey, aggregates]
 	shares    orderedMap[shareKey, datacenterShare]

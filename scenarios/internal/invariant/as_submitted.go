@@ -95,7 +95,7 @@ func (c *asSubmitted) workflowMoved(j *statedJob, f fact.WorkflowMoved, at time.
 	}
 }
 
-// stopLoad records how long workflows of a job ran, when none does any more.
+// stopLoad records how long the workflows of a job ran, once the last of them has stopped.
 func (c *asSubmitted) stopLoad(j *statedJob, at time.Duration) {
 	if c.measured() && j.load.at > 0 {
 		j.took = max(j.took, c.taken(j.load, topo.Gate, at))
@@ -170,10 +170,10 @@ func (c *asSubmitted) checkDeadline(spec *protocol.JobSpec, j *statedJob) error 
 	return nil
 }
 
-// deadlineSlack is for the tasks of the gate to notice that a deadline has passed.
+// deadlineSlack is the time that the gate's tasks get to notice that a deadline has passed.
 const deadlineSlack = 2 * time.Second
 
-// submitted records the answer to a submission.
+// submitted records the response to a submission.
 func (a *Audit) submitted(by *client.Client, job string, spec protocol.JobSpec) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

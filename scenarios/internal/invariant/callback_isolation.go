@@ -36,7 +36,7 @@ type taskKey struct {
 type delivery struct {
 	key     subscriptionKey
 	calling bool
-	closed  bool      // waiting pushes are still delivered, but no later ones
+	closed  bool      // waiting pushes are still delivered, but no later pushes
 	free    stopwatch // time since the subscription's last callback returned
 	waiting []arrival // received by the session, not delivered yet
 }

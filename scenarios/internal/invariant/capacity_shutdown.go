@@ -9,10 +9,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// drained is the part of capacity about workers that leave: once a worker has an answer to a heartbeat that it
-// sent after it began to leave, no manager assigns a new attempt to that process, not even one that shares cores. Load
-// that runs there already may get cores that others of its job have freed. Nor does a manager assign one to a worker
-// that it suspects.
+// drained is the part of the invariant capacity about workers that leave. Once a worker has a response to a heartbeat
+// that it sent after it began to leave, no manager assigns a new attempt to that process, not even an attempt that
+// shares cores. Load that already runs there may get cores that other attempts of its job have freed. A manager also
+// assigns no attempt to a worker that it suspects.
 type drained struct {
 	world    *sim.World // nil over TCP, where the process behind a worker's name is unknown
 	workers  orderedMap[life, shutdownNotice]

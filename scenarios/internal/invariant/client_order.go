@@ -10,12 +10,11 @@ import (
 
 // clientOrder checks that clients see what the gate pushed, in the same order.
 //
-// At the gate, push numbers increase by one and each keeps its content, totals never decrease, and a window's
-// revisions increase by one. At a session, every number arrives with that content, once and in order; omitted
-// pushes are announced as a gap; and result revisions increase. A client that never had another session of the
-// job is never sent a push beyond an unexplained hole. A session that resumes after a given push continues right
-// after it, and receives nothing older. The same holds at a subscription, where only window pushes are ever
-// dropped.
+// At the gate, push numbers increase by one and each keeps its content, totals never decrease, and a window's revisions
+// increase by one. At a session, every number arrives with that content, once and in order; omitted pushes are
+// announced as a gap; and result revisions increase. A client that never had another session of the job is never sent a
+// push beyond an unexplained hole. A session that resumes after a given push continues right after it, and receives no
+// earlier push. The same holds at a subscription, where only window pushes are ever dropped.
 type clientOrder struct {
 	audit         *Audit
 	jobs          orderedMap[string, pushHistory]
@@ -49,7 +48,7 @@ type subscriptionKey struct {
 	name string
 }
 
-// received has the last push that a subscription received, and those that its queue has dropped since.
+// received has the last push that a subscription received, and the pushes that its queue has dropped since.
 type received struct {
 	last    uint64
 	dropped map[uint64]bool

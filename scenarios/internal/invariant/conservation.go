@@ -12,14 +12,14 @@ import (
 
 // conservation checks that every request that was executed is accounted for, and that nothing else is counted.
 //
-// For each stream, compared with the engine's tap: executed = applied + refused + lost. Refused is what the
-// worker of a closed attempt reports, and must be exact. Requests may be lost only if the worker's process died,
-// if the attempt was closed and its worker did not answer, or if the worker dropped entries for an allowed
-// reason. In all other cases executed = applied.
+// For each stream, compared with the engine's tap, which records what was really executed: executed = applied + refused
+// + lost. Refused is what the worker of a closed attempt reports, and must be exact. Requests may be lost only if the
+// worker's process died, if the attempt was closed and its worker did not respond, or if the worker dropped entries for
+// an allowed reason. In all other cases executed = applied.
 //
-// For each job: every window that is taken is the sum of what was applied to it. The totals of a result are what
-// was applied, and equal the newest revisions of the windows + unwindowed. The refused and unknown requests in a
-// result bound the true numbers, shard by shard. A client's totals add up to the same.
+// For each job: every window that is taken is the sum of what was applied to it. The totals of a result are what was
+// applied, and equal the newest revisions of the windows + unwindowed. The refused and unknown requests in a result
+// bound the true numbers, shard by shard. A client's totals add up to the same.
 type conservation struct {
 	audit        *Audit
 	streams      orderedMap[stats.Stream, streamTotals]
@@ -53,7 +53,7 @@ type jobTotals struct {
 	forgotten  bool       // the gate has forgotten the job
 }
 
-// windowTotals has the counts that were applied to a window, and those that were last taken from it.
+// windowTotals has the counts that were applied to a window, and the counts that were last taken from it.
 type windowTotals struct{ applied, taken stats.Counts }
 
 // Name implements check.Invariant.
@@ -155,7 +155,7 @@ func (c *conservation) close(f fact.StreamClosed) error {
 	return nil
 }
 
-// answer records a worker's answer to a close.
+// answer records a worker's response to the closing of its stream.
 func (c *conservation) answer(f fact.RefusedCounted) error {
 	s := c.of(f.Stream)
 	s.answered = &f.Cumulative
@@ -178,7 +178,7 @@ func (c *conservation) drop(f fact.EntriesDropped) error {
 		f.Stream, f.Why)
 }
 
-// forget records what a node forgets: a worker one attempt, a gate a job.
+// forget records that a worker forgets an attempt, or that a gate forgets a job.
 func (c *conservation) forget(node, what string) {
 	if node == topo.Gate {
 		c.job(what).forgotten = true

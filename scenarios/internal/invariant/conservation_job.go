@@ -84,9 +84,8 @@ func (c *conservation) checkStream(truth Executed) error {
 	return nil // the remaining entries were lost with their worker, or the worker still has them
 }
 
-// checkBounds checks the refused and unknown counts in each revision of a result. The requests that were executed
-// beyond its totals are at least those that it reports as refused, and at most those that it reports as refused,
-// unknown or missing.
+// checkBounds checks the refused and unknown counts in each revision of a result. The number of executed requests that
+// its totals lack must be at least refused, and at most refused + unknown + missing.
 func (c *conservation) checkBounds(j *jobTotals) error {
 	var executed, released uint64
 	for _, truth := range c.audit.Truth.ofJob(j.job) {

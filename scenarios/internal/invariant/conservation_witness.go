@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// checkWitness compares a client's totals with the result that it has.
+// checkWitness compares the totals that a client has received with the result that it has received.
 func (c *conservation) checkWitness(w *witness) error {
 	totals := w.session.Books()
 	if totals.Final == nil {

@@ -18,7 +18,7 @@ import (
 // history is a handwritten history: the facts that nodes note, and what engines do in between.
 type history []func(s *Audit, observe func(check.Observation))
 
-// checkHistory checks a tale with an invariant and returns the invariant's error message, or "".
+// checkHistory checks a history with an invariant and returns the invariant's error message, or "".
 func checkHistory(t *testing.T, make func(*Audit) check.Invariant, parts ...history) string {
 	t.Helper()
 	outcome := check.Execute(check.Settings{Name: "tale"}, func(r *check.Run) {
@@ -38,7 +38,7 @@ func checkHistory(t *testing.T, make func(*Audit) check.Invariant, parts ...hist
 	return outcome.Failure.Message
 }
 
-// by returns a tale in which a node notes facts at one time.
+// by returns a history in which a node notes facts at one time.
 func by(node string, at time.Duration, events ...core.Event) history {
 	return history{func(_ *Audit, observe func(check.Observation)) {
 		for _, event := range events {
@@ -47,8 +47,8 @@ func by(node string, at time.Duration, events ...core.Event) history {
 	}}
 }
 
-// engine returns a tale in which a worker's engine executes n requests of a stream at one time of its steady
-// clock, which is the World's. Each is answered after latency.
+// engine returns a history in which a worker's engine executes n requests of a stream at one time of its monotonic
+// clock, which equals the World's clock. Each request gets its response after latency.
 func engine(worker string, s stats.Stream, at time.Duration, n int, latency time.Duration) history {
 	return history{func(audit *Audit, observe func(check.Observation)) {
 		tap := &Tap{audit: audit, worker: worker, silence: 15 * time.Second}
@@ -67,7 +67,8 @@ var (
 	ok      = func(n uint64) stats.Counts { return stats.Counts{OK: n} }
 )
 
-// entry returns the fact that the gate counted entry n of aStream, which adds more requests to those before.
+// entry returns the fact that the gate counted entry n of aStream. before is the number of requests in the earlier
+// entries, and more is the number that this entry adds.
 func entry(n uint64, window int64, before, more uint64) fact.Applied {
 	return fact.Applied{Stream: aStream, N: n, Window: window, Delta: ok(more), Cumulative: ok(before + more)}
 }
@@ -95,11 +96,11 @@ type historyTests []struct {
 
 func (all historyTests) test(t *testing.T, make func(*Audit) check.Invariant) {
 	for _, c := range all {
-		t.Run(c.name, func(t *testing.T) { requireObjection(t, c.broken, checkHistory(t, make, c.story...)) })
+		t.Run(c.name, func(t *testing.T) { requireViolation(t, c.broken, checkHistory(t, make, c.story...)) })
 	}
 }
 
-func requireObjection(t *testing.T, want, objection string) {
+func requireViolation(t *testing.T, want, objection string) {
 	require.Equal(t, want == "", objection == "", objection)
 	require.Contains(t, objection, want)
 }
@@ -157,7 +158,7 @@ func TestConservationComparesWithTheTap(t *testing.T) {
 	}.test(t, func(s *Audit) check.Invariant { return newConservation(s) })
 }
 
-func TestOnceTakesOnlyTheNextEntry(t *testing.T) {
+func TestExactlyOnceAcceptsOnlyTheNextEntry(t *testing.T) {
 	opened := fact.Opened{Stream: aStream}
 	historyTests{
 		{"in order", []history{by("g1", 0, opened, entry(1, 7, 0, 4), last(entry(2, 7, 4, 1)))}, ""},

@@ -10,7 +10,7 @@ type gateCoverage struct {
 	run        *check.Run
 	accepted   orderedMap[string, string] // the gate that accepted a key first
 	leader     string
-	takingOver bool // the leader has replaced another one, and has stored nothing yet
+	takingOver bool // the leader has replaced another leader, and has stored nothing yet
 }
 
 func (v *gateCoverage) observe(o check.Observation) {

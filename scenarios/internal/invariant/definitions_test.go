@@ -22,7 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// plot plants a violation, from a task of the gate that leads.
+// plot causes a violation on purpose, from a task of the gate that leads.
 type plot struct {
 	*Audit
 	gate  string
@@ -176,7 +176,8 @@ func TestEachInvariantFailsInEachShape(t *testing.T) {
 	}
 }
 
-// plant returns the failure of a run that holds one invariant. Of several gates, the last one has taken over.
+// plant returns the failure of a run that checks one invariant. If there are several gates, the last gate leads after a
+// failover.
 func plant(shape topo.Shape, name string, violate func(*plot)) *explore.Failure {
 	return check.Execute(check.Settings{}, func(r *check.Run) {
 		gates := shape.GateNames()

@@ -9,10 +9,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// dependenciesFirst checks that no part of a workflow is dispatched, and no attempt of it opened, before every
-// workflow that it depends on has completed, and that it is skipped only if one of them ended otherwise.
-// Workflows change state only as allowed, only completed ones have provided values, and each version of a context
-// has one content.
+// dependenciesFirst checks that no part of a workflow is dispatched, and no attempt of it opened, before every workflow
+// that it depends on has completed. A workflow is skipped only if a dependency has ended without completing. Workflows
+// change state only as allowed, only completed workflows have provided values, and each version of a context has one
+// content.
 type dependenciesFirst struct {
 	workflows orderedMap[workflowKey, progress]
 	contexts  orderedMap[string, contextOf] // by job

@@ -13,7 +13,7 @@ import (
 var errIgnored = errors.New("the invariant ignores facts of this type")
 
 // dispatcher holds the invariants of a run, as one check.Scanner. It passes each invariant the facts of its view,
-// except those that the invariant ignores. Most facts concern only a few invariants.
+// except the types of facts that the invariant ignores. Most facts concern only a few invariants.
 type dispatcher struct {
 	members  []member
 	ofView   [viewCount]memberSet
@@ -29,7 +29,7 @@ type dispatcher struct {
 type member struct {
 	check.Invariant
 	sees    view
-	scanner check.Scanner // nil if the invariant is none
+	scanner check.Scanner // nil if the invariant is not a check.Scanner
 }
 
 // memberSet has a bit for each index of dispatcher.members.
@@ -41,7 +41,7 @@ func newDispatcher(a *Audit) *dispatcher {
 	return &dispatcher{views: newViews(a), filters: a.Shape.Durable()}
 }
 
-// add adds an invariant. It observes each fact after those that were added before.
+// add adds an invariant. It observes each fact after the invariants that were added before it.
 func (d *dispatcher) add(invariant check.Invariant, sees view) {
 	if len(d.members) == maxMembers {
 		panic("invariant: a memberSet has no bit for " + invariant.Name())

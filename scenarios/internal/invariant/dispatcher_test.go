@@ -32,7 +32,7 @@ func (c *mergeCounter) Observe(o check.Observation) error {
 	return nil
 }
 
-func TestAnInvariantGetsAllFactsButThoseThatItIgnores(t *testing.T) {
+func TestAnInvariantGetsAllFactsExceptIgnoredTypes(t *testing.T) {
 	d, first, second := newDispatcher(NewAudit(nil)), &mergeCounter{brokenBy: "j3"}, &mergeCounter{brokenBy: "j2"}
 	d.add(first, allFacts)
 	d.add(second, storedFacts)

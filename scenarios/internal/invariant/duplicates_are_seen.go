@@ -9,8 +9,8 @@ import (
 )
 
 // duplicatesAreSeen compares how the gate handles a datacenter's results with a model. An identical result is
-// suppressed and counted as a duplicate; a contradicting one is counted as a conflict. The result that counts is
-// the greatest by (token, result number, digest) of all that arrived, in whatever order.
+// suppressed and counted as a duplicate; a contradicting result is counted as a conflict. The result that counts is the
+// greatest by (token, result number, digest) of all that arrived, in whatever order.
 type duplicatesAreSeen struct {
 	shares orderedMap[shareKey, heldResult]
 	jobs   orderedMap[string, resultsOfJob]
@@ -80,7 +80,7 @@ func (h *heldResult) compare(f fact.ResultIn) int {
 
 // verdictOn returns the verdict that the gate must reach on a result.
 func (h *heldResult) verdictOn(f fact.ResultIn) string {
-	const token = 1 // of every job, as long as no gate takes over from another
+	const token = 1 // the token of every job, as long as there is no failover of gates
 	order := h.compare(f)
 	switch {
 	case f.Token < token:

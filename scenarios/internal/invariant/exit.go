@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 )
 
-// Expected is what the faults and the user's actions leave of the promises of a run of the command. The zero value
-// promises a verdict and a whole time series.
+// Expected says which guarantees of the command still apply to a run, given its faults and the user's actions. With the
+// zero value, the run must have a verdict and a complete time series.
 type Expected struct {
 	MayLose       bool          // load or measurements may be lost, and the verdict with them
 	Holes         bool          // requests may be missing in the time series

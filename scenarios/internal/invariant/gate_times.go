@@ -15,8 +15,9 @@ import (
 
 // gateTimes checks the relative times that one process of a gate sends against the facts that it has noted.
 //
-// A deadline has only an upper bound, which a stale one exceeds: a gate that was suspended moves it to an earlier time.
-// Jobs that the gate has restored are not checked, because it corrects their times by what managers report.
+// A deadline is checked only against an upper bound, which catches a stale deadline. There is no lower bound, because a
+// gate that was suspended moves the deadline to an earlier time. Jobs that the gate has restored are not checked,
+// because it corrects their times by what managers report.
 type gateTimes struct {
 	node       *sim.Node
 	finerSteps bool          // time may pass between building a message and sending it
@@ -187,7 +188,7 @@ func (g *gateTimes) checkReply(f *frame, now core.Instant) error {
 	return g.checkElapsed(next, out.Elapsed, now)
 }
 
-// maxKept returns how long before it is sent a message may have got its times.
+// maxKept returns the maximum time between computing the times in a message and sending it.
 func (g *gateTimes) maxKept() time.Duration {
 	if g.finerSteps {
 		return drifted(g.node.Delayed())

@@ -12,12 +12,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// honestQuantiles checks that the latency quantiles that clients receive, of a window or of the whole job, are
-// within the sketch's error of the latencies that the tap saw for exactly those requests; and that every planned
-// arrival was executed, or is reported as not sent, with the reason.
+// honestQuantiles checks that the latency quantiles that clients receive, of a window or of the whole job, are within
+// the sketch's error of the true latencies of exactly those requests. It also checks that every planned arrival was
+// executed, or is reported as not sent, with the reason.
 //
-// An engine counts its samples in the order in which the requests ended, so the first n requests applied of a
-// stream are its first n samples.
+// An engine counts its samples in the order in which the requests ended, so the first n requests applied of a stream
+// are its first n samples.
 type honestQuantiles struct {
 	audit   *Audit
 	streams orderedMap[stats.Stream, plannedLoad]

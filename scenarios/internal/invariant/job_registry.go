@@ -15,11 +15,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// jobRegistry checks that the answers that clients get about jobs - submissions, cancels, states - are
-// linearizable. The operations under each key are a history, which porcupine checks at the end against the model
-// in job_registry_model.go. Clients' operations are those made through the Audit (register, status, list, cancel). In a
-// World the history also has the gate's own state changes, at the steps in which it notes them, and it is known
-// whether and when operations without an answer took effect.
+// jobRegistry checks that the responses that clients get about jobs (submissions, cancels, states) are linearizable.
+// The operations under each key are a history, which porcupine checks at the end against the model in
+// job_registry_model.go. Clients' operations are the calls made through the Audit (register, status, list, cancel). In
+// a World the history also has the gate's own state changes, at the steps in which it notes them, and it is known
+// whether and when operations without a response took effect.
 type jobRegistry struct {
 	audit *Audit
 	keys  orderedMap[string, keyHistory]
@@ -31,7 +31,7 @@ type jobRegistry struct {
 type keyHistory struct {
 	history    *check.History
 	operations int // number of client operations
-	// A submission whose answer is lost is retried. If the gate remembers the key for less time than the retries
+	// A submission whose response is lost is retried. If the gate remembers the key for less time than the retries
 	// take, the retry creates a second job, and the submission is not a single operation. A retry on a slow link may
 	// even arrive after its client has given up.
 	jobs  int   // number of jobs that the key has named
@@ -199,7 +199,7 @@ func (a *Audit) Status(env core.Env, c *client.Client, job string) (protocol.Job
 	status, err := a.Model.Status(env.Context(), c, job)
 	answer(op, status.State, err)
 	if err != nil {
-		op.Refuse() // a read without an answer has no effect
+		op.Refuse() // a read without a response has no effect
 	}
 	return status, err
 }
@@ -219,7 +219,7 @@ func (a *Audit) List(env core.Env, c *client.Client, jobs map[string]string) err
 		state, listed := states[job]
 		switch {
 		case err != nil:
-			calls[job].Refuse() // a read without an answer has no effect
+			calls[job].Refuse() // a read without a response has no effect
 		case !listed:
 			calls[job].Return(notFound{})
 		default:

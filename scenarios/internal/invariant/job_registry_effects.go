@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// unanswered has what clients have requested under a key, to find out what happened to requests without an answer:
-// the gate notes what it does, but not for which client. A request that the gate only recognized as a repetition has
+// unanswered has what clients have requested under a key, to find out what happened to requests without a response: the
+// gate notes what it does, but not for which client. A request that the gate only recognized as a repetition has
 // changed nothing.
 type unanswered struct {
 	submits, cancels []*check.Operation

@@ -93,7 +93,7 @@ func (r *registered) is(job string) bool {
 	return r.job == job && job != ""
 }
 
-// was reports whether the key named job before the present one.
+// was reports whether the key named job before its present job.
 func (r *registered) was(job string) bool { return strings.Contains(r.earlier, job+" ") }
 
 // replace makes the key name a new job.
@@ -131,8 +131,8 @@ func (r *registered) getStatus(in getStatus, output any) bool {
 }
 
 // getListed reports whether a list of jobs may show this state of a job. The list has every job whose id a client has
-// received, and is no older than any earlier response. It may show a state that is not yet in the ledger, and that a
-// crash of the gate undoes. So it must not constrain later responses, and the receiver is a copy.
+// received, and is at least as recent as any earlier response. It may show a state that is not yet in the ledger, and
+// that a crash of the gate undoes. So it must not constrain later responses, and the receiver is a copy.
 func (r registered) getListed(in getListed, output any) bool {
 	return r.getStatus(getStatus(in), output)
 }
@@ -164,7 +164,7 @@ func (r *registered) move(in move) bool {
 	return !r.cancelled || !in.to.Terminal() || in.to == protocol.JobCancelled
 }
 
-// seen reports whether a client may get this state: the current one or a later one.
+// seen reports whether a client may get this state, which must be the current state or a later state.
 func (r *registered) seen(state protocol.JobState) bool {
 	if r.state.Terminal() && r.state != state || rank(state) < rank(r.state) {
 		return false

@@ -117,9 +117,9 @@ func TestOverlappingCancelAndEndHaveEitherOrder(t *testing.T) {
 	}
 }
 
-// The gate's notes show whether a cancel without an answer took effect. One that the gate accepted binds it like
-// an answered one, and one that it never received binds nobody.
-func TestWhatTheGateNotesResolvesWhatWasNeverAnswered(t *testing.T) {
+// The gate's notes show whether a cancel without a response took effect. If the gate accepted the cancel, the job must
+// end as cancelled, just as after a response. If the gate never received it, the job may end in any way.
+func TestGateFactsResolveCancelsWithoutAResponse(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		cancels int // cancels under way
@@ -165,7 +165,7 @@ func into(registry **jobRegistry) func(*Audit) check.Invariant {
 	return func(a *Audit) check.Invariant { *registry = newJobRegistry(a); return *registry }
 }
 
-func TestASubmissionThatTheGateNeverTookMakesNoJob(t *testing.T) {
+func TestASubmissionThatTheGateNeverAcceptedMakesNoJob(t *testing.T) {
 	for _, taken := range []bool{true, false} {
 		var registry *jobRegistry
 		objection := checkTimed(t, into(&registry),
@@ -203,9 +203,9 @@ func TestARetryOfASubmissionMayArriveTooLate(t *testing.T) {
 	}
 }
 
-// A cancel whose client gave up binds the gate once the gate has noted that it accepted the cancel, and not
-// before.
-func TestGivenUpCancelBindsTheGateThatTookIt(t *testing.T) {
+// If the client of a cancel gave up, the job must end as cancelled only once the gate has noted that it accepted the
+// cancel.
+func TestAnAbandonedCancelCountsOnceTheGateAcceptsIt(t *testing.T) {
 	for _, taken := range []bool{true, false} {
 		var registry *jobRegistry
 		objection := checkTimed(t, into(&registry),

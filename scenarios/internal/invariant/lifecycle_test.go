@@ -22,7 +22,7 @@ var (
 	completed = became(protocol.JobSubmitted, protocol.JobCompleted)
 )
 
-func TestTerminalIsTerminalHoldsAJobToOneEnd(t *testing.T) {
+func TestAJobMayReachOnlyOneTerminalState(t *testing.T) {
 	ended := func(state protocol.JobState, revision uint64) fact.Ended {
 		return fact.Ended{Job: "j1", State: state, Revision: revision}
 	}
@@ -51,7 +51,7 @@ func TestTerminalIsTerminalHoldsAJobToOneEnd(t *testing.T) {
 	}.test(t, func(*Audit) check.Invariant { return newTerminalIsTerminal() })
 }
 
-func TestOneKeyOneJobRemembers(t *testing.T) {
+func TestAKeyMayNameOnlyOneJob(t *testing.T) {
 	known := fact.Accepted{Key: "k1", Job: "j1", Known: true}
 	second := fact.Accepted{Key: "k1", Job: "j2"}
 	historyTests{
@@ -74,7 +74,7 @@ func TestOneKeyOneJobRemembers(t *testing.T) {
 	}.test(t, newOneKeyOneJob)
 }
 
-func TestDuplicatesAreSeenHasAModelOfItsOwn(t *testing.T) {
+func TestDuplicateResultsAreComparedWithAModel(t *testing.T) {
 	result := func(count, send, digest uint64, verdict string) fact.ResultIn {
 		return fact.ResultIn{
 			Job: "j1", Workflow: "wf", Datacenter: "dc-a", Token: 1, Incarnation: 1,
@@ -214,7 +214,7 @@ func TestNoResidueLetsAManagerWaitForWorkersDuringFaults(t *testing.T) {
 	require.Contains(t, checkTimed(t, disturbed, append(over, slept(42))...), "m-a still keeps j1")
 }
 
-func TestLivenessWaitsForEndsAndForThoseWhoFollow(t *testing.T) {
+func TestLivenessRequiresThatJobsEndAndClientsLearnOfIt(t *testing.T) {
 	follows := at(1.5, "c1", fact.Followed{Job: "j1"})
 	runs := at(1, "g1", accepted, planned)
 	ends := at(10, "g1", completed)
@@ -238,8 +238,8 @@ func TestLivenessWaitsForEndsAndForThoseWhoFollow(t *testing.T) {
 	}.test(t, newLiveness)
 }
 
-// Managers end a job at its deadline if nobody else has ended it. That is right only if the gate could not do so.
-func TestOneOutcomeLetsManagersEndWhatTheirGateCannot(t *testing.T) {
+// Managers end a job at its deadline if the gate has not ended it. That is correct only if the gate could not do so.
+func TestManagersMayEndAJobOnlyIfTheGateCannot(t *testing.T) {
 	moments := []action{
 		at(1, topo.Gate, accepted, fact.Planned{Job: "j1", Deadline: 3 * time.Second},
 			became(protocol.JobSubmitted, protocol.JobRunning)),

@@ -13,17 +13,17 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// liveness checks that everything ends. Once faults stop, a job is terminal within its deadline, including
-// extensions, + dead + grace + its result wait + 10 s, unless its gate is gone. That counts from the last start of its
-// load; a job that has to wait in the queue may do so for its queue wait. Every client that follows it
-// learns of the end soon after; if faults kept the client away for longer than the gate keeps a job, it learns
-// that the job is unknown. A deadline is extended only after progress, if that can be reported in time. Each job ends
-// as its scenario expects, and a node whose shutdown was requested stops in time. All this is about durations, so
+// liveness checks that everything ends. Once faults stop, and unless its gate is gone, a job is terminal within the sum
+// of its deadline with extensions, the workers' dead and grace timeouts, its result wait, and 10 s. That counts from
+// the last start of its load; a job that has to wait in the queue may do so for its queue wait. Every client that
+// follows it learns of the end soon after; if faults kept the client away for longer than the gate keeps a job, it
+// learns that the job is unknown. A deadline is extended only after progress, if that can be reported in time. Each job
+// ends as its scenario expects, and a node whose shutdown was requested stops in time. All this is about durations, so
 // nothing is checked over TCP.
 type liveness struct {
 	timing
 	audit   *Audit
-	silence time.Duration // dead + grace
+	silence time.Duration // the sum of the workers' dead and grace timeouts
 	jobs    orderedMap[string, running]
 	follows orderedMap[sessionKey, following]
 	leaving orderedMap[life, departure]
@@ -220,15 +220,15 @@ func (c *liveness) lost(f *following, at time.Duration) error {
 	return nil
 }
 
-// A client gives up its gate after clientPatience without an answer. gateGoneWithin also includes the silence
-// before its call, and the call that fails.
+// A client gives up its gate after clientPatience without a response. gateGoneWithin also includes the silence before
+// its call, and the call that fails.
 const (
 	clientPatience = 45 * time.Second
 	gateGoneWithin = clientPatience + 15*time.Second
 )
 
-// gaveUp checks a client that gave up its gate: the gate must be gone, or a fault or a pause must have delayed
-// its answers.
+// gaveUp checks a client that gave up its gate: the gate must be gone, or a fault or a pause must have delayed its
+// responses.
 func (c *liveness) gaveUp(f *following, at time.Duration) error {
 	gate := f.job.gate
 	disturbed := c.faultsEnd()+clientPatience > at ||

@@ -54,7 +54,7 @@ func (c *loadStops) End() error {
 }
 
 // checkStop requires that the last request was sent within a bound after a time. The bound starts anew after an outage
-// that blocks the order.
+// that blocks the order to stop.
 func (x *exit) checkStop(last, from, bound time.Duration) error {
 	due := from + bound
 	for _, p := range x.Blocked {

@@ -51,7 +51,7 @@ func TestNoLoadOutsideItsTimeAndPlace(t *testing.T) {
 	}.test(t, func(s *Audit) check.Invariant { return newNoStrayLoad(s) })
 }
 
-// nextAttempt returns a tale in which another worker runs the shard's next attempt.
+// nextAttempt returns a history in which another worker runs the shard's next attempt.
 func nextAttempt(at time.Duration) history {
 	next := aStream
 	next.Attempt = 2
@@ -59,7 +59,7 @@ func nextAttempt(at time.Duration) history {
 		by("w2", 0, fact.LoadAccepted{Stream: next}), engine("w2", next, at, 1, 0))
 }
 
-// rebooted returns a tale in which a node notes facts after a restart.
+// rebooted returns a history in which a node notes facts after a restart.
 func rebooted(node string, events ...core.Event) history {
 	return history{func(_ *Audit, observe func(check.Observation)) {
 		for _, event := range events {
@@ -90,7 +90,7 @@ func TestNextAttemptDoesNotCatchUpInABurst(t *testing.T) {
 	}.test(t, func(s *Audit) check.Invariant { return newNoStrayLoad(s) })
 }
 
-func TestCoresAreGivenOnce(t *testing.T) {
+func TestCoresAreAllocatedOnce(t *testing.T) {
 	give := func(job string, cores uint32) fact.Allocated {
 		return fact.Allocated{Worker: "w1", Job: job, Workflow: "wf", Cores: cores, Of: 4}
 	}

@@ -15,19 +15,21 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// managerTimes checks the times that one process of a manager sends against those that it has received. The exact
+// managerTimes checks the times that one process of a manager sends against the times that it has received. The exact
 // values are unknown, because the manager reads its clock at some time after a message has arrived.
 type managerTimes struct {
 	node       *sim.Node
-	finerSteps bool          // time may pass between building a request and sending it
-	suspended  time.Duration // for how long in all; a dispatch that could not be decoded may have given that much more
+	finerSteps bool // time may pass between building a request and sending it
+	// Total time suspended; a dispatch that could not be decoded may have granted that much more.
+	suspended  time.Duration
 	jobs       orderedMap[string, jobAtManager]
 	pending    []pendingRequest
-	successors orderedMap[uint64, stats.Stream] // by the ID of the call that asks for one: the closed attempt
+	successors orderedMap[uint64, stats.Stream] // the closed attempt, by the ID of the call that asks for its successor
 }
 
 type jobAtManager struct {
-	// deadline is no later than any that the manager was given, and no earlier than one that it has confirmed.
+	// deadline is no later than any deadline that the manager was given, and no earlier than a deadline that it has
+	// confirmed.
 	deadline  interval
 	plans     orderedMap[planKey, knownPlan]
 	preloaded bool // an adoption could not be decoded, so plans is incomplete
@@ -42,7 +44,7 @@ type planKey struct {
 
 func planOf(s stats.Stream) planKey { return planKey{s.Workflow, s.Shard, s.Attempt} }
 
-// knownPlan spans the beginnings of a plan that follow from the gate's messages, at their arrival.
+// knownPlan is the range of times at which a plan may have begun, computed from the gate's messages when they arrive.
 type knownPlan struct {
 	interval
 	known bool

@@ -92,6 +92,6 @@ type timedTests []struct {
 
 func (all timedTests) test(t *testing.T, make func(*Audit) check.Invariant) {
 	for _, c := range all {
-		t.Run(c.name, func(t *testing.T) { requireObjection(t, c.broken, checkTimed(t, make, c.moments...)) })
+		t.Run(c.name, func(t *testing.T) { requireViolation(t, c.broken, checkTimed(t, make, c.moments...)) })
 	}
 }

@@ -107,7 +107,7 @@ func (e *evidence) linkThreads() {
 	}
 }
 
-// linkReplies pairs statements with replies. Only clients of Redis have several requests on one connection.
+// linkReplies pairs statements with replies. Only Redis clients have several requests in flight on one connection.
 func (e *evidence) linkReplies() {
 	// For each connection, the statements that await a reply. The last statement stays, because its reply may have
 	// several parts.
@@ -131,7 +131,7 @@ func (e *evidence) linkReplies() {
 	}
 }
 
-// moment has the indexes of the messages with one time, and only one for each direction of a connection.
+// moment has the indexes of the messages with the same time, at most one for each direction of a connection.
 type moment struct{ arrived, sent []int }
 
 func (e *evidence) moments() (all []moment) {
@@ -199,7 +199,8 @@ func (e *evidence) linkPair(l link, isOnly bool) {
 	}
 }
 
-// changesThread reports whether two different threads that send statements precede and follow an arrival.
+// changesThread reports whether an arrival is awaited by one thread and followed by a message of another thread, and
+// both threads send statements.
 func (e *evidence) changesThread(l link) bool {
 	from, to := e.askers[l[0]], e.messages[l[1]].Thread
 	return e.asks[from] && e.asks[to] && from != to

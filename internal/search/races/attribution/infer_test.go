@@ -21,7 +21,7 @@ type server struct {
 	waiters []func(conn uint64)
 
 	messages []message
-	truth    []int // for each message
+	truth    []int // the request that has really caused each message
 }
 
 // threading says which threads send the statements of a request, and its response.
@@ -78,7 +78,8 @@ func (s *server) handle(request, queries int) {
 	}
 }
 
-// run returns how many statements of two requests get the right one, none, or the other one.
+// run returns how many statements of two requests are attributed to the right request, to none, and to the wrong
+// request.
 func (th threading) run(connections int) (right, unknown, wrong int) {
 	for seed := range uint64(500) {
 		s := &server{threading: th, random: rand.New(rand.NewPCG(seed, 0)), free: []uint64{11, 12}[:connections]}
@@ -137,7 +138,8 @@ func TestStatementsGetTheirRequestsInEachKindOfServer(t *testing.T) {
 }
 
 func TestAGoroutineWorksForTheHandlerThatHasStartedIt(t *testing.T) {
-	at := func(conn, thread, parent uint64, request int) message { // All have the same time, which so tells nothing.
+	// All messages have the same time, so the time is no evidence.
+	at := func(conn, thread, parent uint64, request int) message {
 		transfer := nodes.Transfer{Conn: conn, Sent: thread != 0, Thread: thread, Parent: parent, IsGoroutine: true}
 		transfer.Database = postgres.Database
 		return message{transfer, request != 0, request}

@@ -20,13 +20,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// maxMessages bounds the memory of a Log. A run with more gets no requests.
+// maxMessages bounds the memory of a Log. In a run with more messages, no statement is attributed to a request.
 const maxMessages = 1 << 20
 
 // Log has what the nodes of one run have sent and received. The zero value is empty.
 type Log struct{ transfers []nodes.Transfer }
 
-// Note is a nodes.Service.Observe.
+// Note records a transfer. It is meant for nodes.Service.Observe.
 func (l *Log) Note(t nodes.Transfer) {
 	if (isMessage(t) || t.Node == nodes.TestName) && len(l.transfers) < maxMessages {
 		l.transfers = append(l.transfers, t)

@@ -73,7 +73,7 @@ func (t *groupTest) selectGroup(g journey.Group) {
 	for i, step := range t.script.Steps {
 		t.Requests = append(t.Requests, servicecheck.Request{Name: step.String(), Send: func() equivalence.Response {
 			if !g.Retries() && (ordering == journey.Unordered || ordering == journey.OneOrder) {
-				records.Request.Send(strconv.Itoa(i+1), "") // Only these runs have reports.
+				records.Request.Send(strconv.Itoa(i+1), "") // Only these runs are shown in reports.
 			}
 			return t.user.sendInGroup(step, t.filled[i], t.service.routes[i%len(t.service.routes)])
 		}, MeantToFail: step.ExpectsRefusal()})
@@ -137,8 +137,8 @@ func (t *groupTest) send(responses []equivalence.Response) {
 	}
 }
 
-// sendAtOnce sends the requests at the same moment. The first random run of a group does so, because a search of many
-// groups may have time for no second run.
+// sendAtOnce sends the requests at the same moment. The first random run of a group uses it, because a search of many
+// groups may have no time for a second run.
 func (t *groupTest) sendAtOnce(responses []equivalence.Response) {
 	t.SendConcurrently(responses, time.Microsecond, false)
 }

@@ -37,7 +37,7 @@ func (t *groupTest) decide(run *equivalence.Run) (equivalence.Verdict, error) {
 		if errors.Is(err, dbstate.ErrUnreadTable) {
 			return v, err
 		}
-		// Each instance has a memory of its own, so later reads may differ from the reads of a single one.
+		// Each instance has its own memory, so later reads may differ from the reads in a run with a single instance.
 		isData := func(table string) bool { return table != "" && table != equivalence.ReadsTable }
 		if err == nil && other.Finding == equivalence.NoOrder && other.DiffersIn(isData) {
 			v, t.how = other, how

@@ -70,7 +70,7 @@ func (r *groupRunner) runCluster() error {
 	return nil
 }
 
-// prepareGroup leads from the data that all groups have in common to the current group's data, and saves it.
+// prepareGroup sends the steps that turn the data common to all groups into the current group's data, and saves it.
 func (r *groupRunner) prepareGroup(common *dbstate.Saved) error {
 	if slices.Equal(r.needs, r.group.Prelude()) {
 		return nil

@@ -63,8 +63,8 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 }
 
 // probeOverlap sends a step twice while the database is paused. A service that handles both at once then has two
-// connections waiting, which the command sees in the traffic. A second probe without cookies tells one worker from a
-// lock on the session.
+// connections waiting, which the command sees in the traffic. A second probe without cookies distinguishes a service
+// with only one worker from a service that locks the session.
 func (s *service) probeOverlap(u *user, step journey.Step) {
 	s.sendDuringPause(step, journey.SameSession, u, u)
 	if len(u.cookies) > 0 {

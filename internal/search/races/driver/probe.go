@@ -54,8 +54,9 @@ func (t *groupTest) canPrepare(pair journey.Group, afterFirst bool) bool {
 	return err == nil
 }
 
-// worksFromBoth reports whether the step of a twin has the same effect from each browser alone. A second login may end
-// the first session, and a refusal may be a redirect that changes only the tables of sessions.
+// worksFromBoth reports whether the step of a twin (a group that sends one step from two browsers) has the same effect
+// from each browser alone. A second login may end the first session, and a refusal may be a redirect that changes only
+// the session tables.
 func (t *groupTest) worksFromBoth(twin journey.Group, before equivalence.State) bool {
 	u := t.common.clone()
 	if !t.takePrelude(u, twin) {

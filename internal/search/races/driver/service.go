@@ -40,8 +40,8 @@ func newCluster(t *testing.T, settings journey.Settings) *cluster.Cluster {
 	return c
 }
 
-// startService starts the instances one after the other, because each may run migrations. With only, it starts just the
-// instance with that number, from 1.
+// startService starts the instances one after the other, because each may run migrations. If only is not 0, it starts
+// just the instance with that number, counted from 1.
 func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int) *service {
 	s, settings := &service{host: &dbstate.Host{T: t}}, spec.Settings
 	nodes := append(s.startServers(c, spec), settings.Hosts()...)
@@ -159,8 +159,8 @@ func awaitListener(node, address string) (ip string, err error) {
 		"the journey's target", port, maxStart, err)
 }
 
-// play sends journeys step by step, and returns the user of the last one. It calls begins before that journey, and sent
-// after each of its steps.
+// play sends journeys step by step, and returns the user of the last journey. It calls begins before that journey, and
+// calls sent after each of that journey's steps.
 func (s *service) play(
 	journeys journey.Journeys, begins func(), sent func(_ *user, _ journey.Step, newCookie bool),
 ) (u *user, err error) {

@@ -23,7 +23,8 @@ type sqliteWatch struct {
 
 	sqliteUse
 	sums string // the checksums of the tables at the latest mark; empty before the first mark
-	// isUnseen says that the compared file has changed before the latest mark, without a statement that writes.
+	// isUnseen says that the compared file has changed before the latest mark, although no writing statement was
+	// observed.
 	isUnseen bool
 }
 
@@ -81,7 +82,7 @@ func (w *sqliteWatch) report(t *testing.T, atStart string) {
 	}
 }
 
-// others returns the databases besides the compared one that the service has changed, as paths for --with.
+// others returns the databases that the service has changed, except the compared database, as paths for --with.
 func (u sqliteUse) others(compared string) (names []string) {
 	for _, name := range u.changed {
 		if name != path.Join("/", compared) {
@@ -92,7 +93,7 @@ func (u sqliteUse) others(compared string) (names []string) {
 }
 
 // pathForFlag converts a path on the service's disk to a value for --with. The root of that disk is the working folder,
-// or the folder to which the path of the compared file climbs. Outside of that folder, a path stays absolute.
+// or its ancestor if the path of the compared file begins with "..". Outside of that folder, a path stays absolute.
 func pathForFlag(name, compared string) string {
 	relative := strings.Repeat("../", strings.Count(path.Clean(compared), "../")) + strings.TrimPrefix(name, "/")
 	_, notInFolder := os.Stat(path.Dir(relative))
@@ -102,7 +103,7 @@ func pathForFlag(name, compared string) string {
 	return relative
 }
 
-// problem returns why the compared file is of no use, or nothing. Its path is empty if the user has named none.
+// problem returns why the compared file cannot be used, or "". compared is empty if the user has named no file.
 func (u sqliteUse) problem(compared string) string {
 	others := u.others(compared)
 	for _, name := range u.Others {

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// respondOK is the stand-in that has no program.
+// respondOK is the built-in stand-in for a host of --node that has no program. It accepts all HTTP requests and mails.
 func respondOK() {
 	server := mailServer{store: appendToMailbox}
 	if os.Getenv("SSL_CERT_FILE") == cluster.CAFile {
@@ -26,7 +26,7 @@ func respondOK() {
 	}
 	listen("25", server.serve)
 	listen("587", server.serve)
-	listen("1025", mailServer{}.serve) // for clients that use any TLS on offer, and trust only their own authorities
+	listen("1025", mailServer{}.serve) // plain SMTP, for clients that would use TLS but reject our certificate
 	listen("2525", server.serve)
 	log.Fatal(http.ListenAndServe(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // A client that has left needs no response.

@@ -23,7 +23,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
 )
 
-// user sends the steps of one journey. It uses the client of the load tester, so a job file means the same to both.
+// user sends the steps of one journey. It uses the HTTP client of the load tester, so a job file has the same meaning
+// in windtunnel races as in a load test.
 type user struct {
 	*journey.Scope
 	cookies       jar
@@ -144,7 +145,7 @@ func (u *user) headerOf(a loadhttp.Answer, further ...setCookies) string {
 }
 
 func (u *user) errorText(a loadhttp.Answer) string {
-	text := u.mask(textOf(a)) // A secret that is cut off would not be recognized.
+	text := u.mask(textOf(a)) // Mask first: a truncated secret would not be recognized.
 	if strings.Contains(a.Header.Get("Content-Type"), "html") {
 		return visibleText(text)
 	}

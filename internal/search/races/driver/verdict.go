@@ -18,7 +18,8 @@ import (
 func (t *groupTest) judgementOf(v equivalence.Verdict) (j control.Judgement, found journey.Verdict) {
 	j.Unjudged, found.Rank = whyUnjudged(v), journey.Unranked
 	switch {
-	// Failure files have the key of ResponsesDiffer even for a secret or a credential, so this case comes first.
+	// Stored failure files have the key of ResponsesDiffer even if the responses disclose a secret or a credential.
+	// This case comes first, so that those files keep their key.
 	case v.OnlyResponses() && t.spec.Settings.Responses:
 		found.Rank = journey.ResponsesDiffer
 	case v.Granted != "":
@@ -74,7 +75,7 @@ func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
 	}
 }
 
-// describeWithoutBodies returns journey.Verdict.WithoutBodies. A value at a path within a body is no body.
+// describeWithoutBodies returns journey.Verdict.WithoutBodies. It keeps single values from within a body.
 func (t *groupTest) describeWithoutBodies(run equivalence.Run, v equivalence.Verdict) string {
 	var b strings.Builder
 	for i, step := range t.script.Steps {
@@ -102,8 +103,9 @@ func (t *groupTest) describeWithoutBodies(run equivalence.Run, v equivalence.Ver
 
 var status = regexp.MustCompile(`^\d{3} `)
 
-// mayCancelOut reports whether the requests may undo each other, as two opposite transfers do. The plan has seen them
-// write, and all data is compared, so a race between them would show.
+// mayCancelOut reports whether the requests may undo each other, as two opposite transfers do. Unchanged data then
+// still counts as a check: the plan has seen the requests write, and all data is compared, so a race between them would
+// show.
 func (t *groupTest) mayCancelOut() bool {
 	return !t.group.Retries() && !t.group.AreCopies() && len(t.spec.Settings.Ignore) == 0
 }
@@ -115,9 +117,10 @@ func (t *groupTest) skip(reason string) {
 	t.test.SkipNow()
 }
 
-// dataPlaces returns the tables and columns of some mismatches. A path in a document counts as its column,
-// since it may have keys that differ from run to run. Calls count only if the stored data is right, and later reads
-// only if all else is, so that the key of a stored finding does not depend on whether they are compared.
+// dataPlaces returns the tables and columns of some mismatches. A path in a document counts as its column, since it may
+// have keys that differ from run to run. Outgoing calls are listed only if the stored data is right, and later reads
+// only if everything else is right. So the key of a stored finding does not depend on whether calls and later reads are
+// compared.
 func dataPlaces(mismatches []equivalence.Mismatch) []string {
 	var stored, calls, reads []string
 	for _, m := range mismatches {
@@ -173,8 +176,9 @@ func whyUnjudged(v equivalence.Verdict) string {
 	}
 }
 
-// firstDifference describes the first difference of a verdict, and its remedy. It has the row, since --ignore needs the
-// key of Redis. No value of --ignore names the response to a request of the group.
+// firstDifference describes the first difference of a verdict, and its remedy. The text names the row, because for
+// Redis --ignore needs the key. It does not suggest --ignore for a response to a request of the group, which that flag
+// cannot name.
 func firstDifference(v equivalence.Verdict) string {
 	const fixIt = "; make that deterministic"
 	if len(v.Mismatches) == 0 || len(v.Mismatches[0].Differences) == 0 {

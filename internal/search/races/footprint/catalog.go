@@ -15,7 +15,7 @@ type Effect struct {
 	Footprint
 	Verb  string
 	Lease bool // whether the statement takes a lock that expires
-	// IsScript says that the text has several statements of SQLite, between which others could run.
+	// IsScript says that the text has several SQLite statements, between which other connections could run statements.
 	IsScript bool
 
 	takesFile    bool // whether the statement holds the write lock of SQLite if it succeeds
@@ -45,7 +45,7 @@ type definition struct {
 	source words
 }
 
-// NewCatalog indexes what a server has said.
+// NewCatalog indexes the definitions that were read from a database server.
 func NewCatalog(definitions []control.Definition) Catalog {
 	c := Catalog{}
 	for _, d := range definitions {
@@ -122,7 +122,7 @@ func (a action) mode() Mode {
 var (
 	dataVerbs    = wordsOf("select insert update delete replace merge with values table call set")
 	sessionVerbs = wordsOf("begin start commit end abort rollback savepoint release show reset use deallocate discard")
-	// opaqueWords run SQL that is not known, or change a table for others before the commit.
+	// opaqueWords mark statements that run unknown SQL, or whose change to a table is visible before the commit.
 	opaqueWords     = wordsOf("execute truncate alter drop refresh dblink dblink_exec query_to_xml")
 	createIfMissing = wordsOf("create table if not exists")
 	serverFunctions = wordsOf("nextval setval get_lock release_lock release_all_locks is_free_lock is_used_lock")

@@ -7,10 +7,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// This file lets a plain UPDATE commute with a plain SELECT of other columns, such as an update of a last visit.
-// Both must have a form that is recognized here. Any other statement touches all columns of its tables.
+// This file lets a plain UPDATE, such as of a user's last visit, commute with a plain SELECT of other columns. Both
+// statements must have a form that is recognized here. Any other statement touches all columns of its tables.
 
-// anyColumn is written by each such UPDATE, and read by each statement that may see more columns than it names.
+// anyColumn is a pseudo-column. Each plain UPDATE writes it, and each statement that may see more columns than it names
+// reads it, so the two conflict.
 const anyColumn = "*"
 
 // column returns the name of a column in a Footprint.
@@ -71,7 +72,7 @@ func (c Catalog) plainUpdate(t tokens) (table string, columns words) {
 var (
 	// wholeRowWords read columns without naming them, or show that a row has a new version.
 	wholeRowWords = wordsOf("natural table only xmin xmax cmin cmax ctid")
-	// clauseWords are reserved, and so are no aliases.
+	// clauseWords are reserved, and so cannot be aliases.
 	clauseWords = wordsOf("where join left right inner full cross on using order group having limit union and or from")
 )
 
@@ -155,7 +156,8 @@ func (x *expansion) addReadColumns(t tokens, w words) {
 	}
 }
 
-// addPlainUpdate takes the result of plainUpdate. MySQL locks what its subqueries read.
+// addPlainUpdate adds the table and columns that plainUpdate has returned to the footprint. The tables of subqueries
+// get a shared lock, because MySQL locks what they read.
 func (x *expansion) addPlainUpdate(w words, table string, columns words) {
 	x.addName(table, revises)
 	for _, name := range append(columns, anyColumn) {

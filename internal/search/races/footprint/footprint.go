@@ -38,7 +38,7 @@ func (m Mode) conflicts(other Mode) bool {
 	return affects(m, other) || affects(other, m)
 }
 
-// These names are no tables.
+// Pseudo-tables: names in a Footprint that do not belong to a real table.
 const (
 	everything = "*"
 	unlisted   = "(unlisted)" // tables that the catalog lacks
@@ -84,7 +84,7 @@ func (f Footprint) Named() Footprint {
 // Writes reports whether the footprint conflicts with a copy of itself.
 func (f Footprint) Writes() bool { return f.Conflicts(f) }
 
-// Changes reports whether the footprint publishes or locks a table of another one.
+// Changes reports whether f publishes a change to, or locks, a table that is in other.
 func (f Footprint) Changes(other Footprint) bool {
 	written := maps.Clone(f)
 	maps.DeleteFunc(written, func(_ string, mode Mode) bool { return mode == Read })
@@ -107,7 +107,7 @@ type Transaction struct {
 	mayBeSnapshot bool // the latest statement may have taken the snapshot
 	hasSnapshot   bool
 
-	// These are for SQLite.
+	// The following fields are used only for SQLite.
 	latest   Effect
 	ownsFile bool // whether the transaction certainly holds the write lock
 }

@@ -8,14 +8,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// SQLite locks its whole file, so all writes conflict, and so does each read whose transaction or cursor outlasts it.
-// Any other read conflicts only with the writes of its tables, and with the locks that keep readers out.
+// Pseudo-tables for the locks of SQLite. SQLite locks its whole file, so all writes conflict, and so does each read
+// whose transaction or cursor stays open afterwards. Any other read conflicts only with the writes of its tables, and
+// with the locks that keep readers out.
 const (
 	file    = "(file)"
 	readers = "(readers)" // locked by BEGIN EXCLUSIVE, and by a write that waits
 )
 
-// OfSQLite is Of for a statement of SQLite.
+// OfSQLite is like Of, for an SQLite statement.
 func (c Catalog) OfSQLite(s *dbwire.Statement) Effect {
 	e, w := c.Of(s), wordsOf(strings.Join(s.Names, " "))
 	isScript := slices.Contains(s.Names[:max(0, len(s.Names)-1)], ";")
@@ -52,7 +53,8 @@ func (f Footprint) publishes() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(f)), func(m Mode) bool { return m&Publish != 0 })
 }
 
-// RunSQLite is Run for an effect of OfSQLite. A commit may have to wait, or fail, so it touches the locks at once.
+// RunSQLite is like Run, for an effect that OfSQLite has returned. A commit may have to wait, or fail, so it touches
+// the locks at once.
 func (t *Transaction) RunSQLite(e Effect) Footprint {
 	t.latest = e
 	return t.Run(e, dbwire.ReadCommitted)
@@ -74,5 +76,5 @@ func (t *Transaction) Outlast(hasFailed, inBlock bool) (more Footprint) {
 	return more
 }
 
-// Blocked returns what a statement of SQLite touches while it waits, be that for a lock or for a connection of a pool.
+// Blocked returns what an SQLite statement touches while it waits for a lock or for a connection from a pool.
 func Blocked() Footprint { return Footprint{file: Lock, readers: Lock} }

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// A service may lock a session for a whole request, as PHP does. Requests with one cookie then never meet, but the
-// requests of a user with two devices do. So a group that needs cookies has a twin, whose second request comes from
+// A service may lock a session for a whole request, as PHP does. Requests with the same cookie then never overlap, but
+// the requests of a user with two devices do. So a group that needs cookies has a twin, whose second request comes from
 // a second browser. That browser has its own cookies, and repeats the steps that it needs.
 
 // browserSuffix ends the ID of a step that the second browser sends.
@@ -46,7 +46,7 @@ func AreTwinKeys(a, b string) bool {
 	return inX == inY && (x.IsTwinOf(y) || y.IsTwinOf(x))
 }
 
-// A depth says which steps the second browser repeats. Each includes the steps of the lower ones.
+// A depth says which steps the second browser repeats. Each depth includes the steps of the lower depths.
 type depth int
 
 const (
@@ -111,7 +111,7 @@ func (j Journey) HasLogin() bool { return slices.ContainsFunc(j.Steps, Step.mayL
 
 var loginWord = regexp.MustCompile(`(?i)(\b|_)((log|sign)[-_ ]?in|authenticate)(\b|_)`)
 
-// mayLogIn is IsLogin, but also goes by the name of the step and by its query.
+// mayLogIn is like IsLogin, but also looks at the name of the step and at its query.
 func (s Step) mayLogIn() bool {
 	return !s.isSafe() && !s.ExpectsRefusal() && (s.IsLogin() || loginWord.MatchString(s.Name+" "+s.Path()))
 }
@@ -150,8 +150,9 @@ func (p Plan) twinOf(g Group, d depth) Group {
 	return g
 }
 
-// loginSteps marks the steps of the depth onlyLogin among those that were sent before a group. login is the position
-// of the last login or, without one, of the first marked step. It is -1 if the second request needs no cookie.
+// loginSteps marks the steps of the depth onlyLogin among the steps that were sent before a group. login is the
+// position of the last login or, if there is none, of the first marked step. It is -1 if the second request needs no
+// cookie.
 func (p Plan) loginSteps(sent []bool, second int) (repeats []bool, login int) {
 	all := p.footprints
 	repeats, login = make([]bool, len(all)), -1

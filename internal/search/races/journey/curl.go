@@ -180,8 +180,8 @@ func statusCondition(checks []load.Check) string {
 	return cmp.Or(strings.Join(all, " && "), "status < 400")
 }
 
-// curlWriter writes a script. In requests, a token stands for each variable of the shell. A token ends with a tab,
-// whose form in the filled request shows how a value is encoded at that place.
+// curlWriter writes a script. In requests, a token stands for each shell variable. A token ends with a tab character:
+// how the tab is escaped in the filled request shows how a value must be encoded at that place.
 type curlWriter struct {
 	strings.Builder
 	variables []variable
@@ -200,8 +200,8 @@ func (w *curlWriter) token(v variable) string {
 	return fmt.Sprintf("~WINDTUNNELVARIABLE%d\t", len(w.variables)-1)
 }
 
-// withoutSecrets replaces each secret by a token. The job file keeps a basic login that has a secret as a further
-// secret, which the script computes from the others.
+// withoutSecrets replaces each secret by a token. If a Basic authentication header contains a secret, the job file
+// keeps its base64 form as a further secret. The script computes that value from the user and the password.
 func (w *curlWriter) withoutSecrets(j Journey) Journey {
 	j.Secrets = slices.Clone(j.Secrets)
 	slices.SortStableFunc(j.Secrets, func(a, b load.Value) int { return len(b.Value) - len(a.Value) })

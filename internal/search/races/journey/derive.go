@@ -20,7 +20,7 @@ import (
 const (
 	fieldSuffix = ":field"    // The variant changes a field that the step only writes back.
 	valueSuffix = ":value"    // The variant has other values for the same fields.
-	idSuffix    = ":value-id" // The variant has another one of the IDs that a response has listed.
+	idSuffix    = ":value-id" // The variant uses a different ID from a list in a response.
 	limitSuffix = ":limit"    // The step is repeated until the service accepts only one more.
 	againSuffix = ":again"    // The step that has created a later step's resource creates a second resource.
 )
@@ -106,7 +106,8 @@ func hasValue(constants, value string) bool {
 	return strings.Contains(words(constants), words(plain(value)))
 }
 
-// appendDerivation adds what may be derived from a group of copies, unless a step with its handler has candidates.
+// appendDerivation adds what may be derived from a group of copies, unless another step with the same handler already
+// has candidates.
 func (j Journey) appendDerivation(known []Derivation, copies Group, all []footprint) []Derivation {
 	id := copies.Steps[0]
 	f, fields := all[j.index(id)], j.Steps[j.index(id)].fields()
@@ -161,7 +162,8 @@ func (j Journey) appendDerivation(known []Derivation, copies Group, all []footpr
 	return append(known, d)
 }
 
-// rivalCreator returns the latest step that provides a value for a step, if each reads what the other writes, or -1.
+// rivalCreator returns the latest step that provides a value for the given step, if each of the two steps reads what
+// the other writes. Otherwise it returns -1.
 func (j Journey) rivalCreator(step int, all []footprint) int {
 	latest := -1
 	for _, name := range j.Steps[step].Request.IterationPlaceholders() {
@@ -191,7 +193,8 @@ func (s suspicion) writes(constants, field, value string) bool {
 	})
 }
 
-// otherFields returns variants that change a field of another step, or else a column, in place of the step's own.
+// otherFields returns variants that change a different field than the step does: a field that another step sends, or
+// else a field named after an overwritten column.
 func (j Journey) otherFields(s suspicion, fields map[string]string, own []string) (variants []Variant) {
 	own = slices.DeleteFunc(slices.Clone(own), func(name string) bool { return path.Dir(name) == "path" })
 	if len(own) == 0 || s.overwrite.Text == "" {
@@ -229,8 +232,9 @@ func (j Journey) otherFields(s suspicion, fields map[string]string, own []string
 	return variants
 }
 
-// otherValues returns variants with other values in the step's own fields: in all at once, and then in each,
-// also as another step has it. IDs come last, because they may lead to other rows.
+// otherValues returns variants with other values in the step's own fields. The first variant changes all fields at
+// once. The following variants change one field each, to a generated value or to the value that another step sends. IDs
+// come last, because they may lead to other rows.
 func (j Journey) otherValues(fields map[string]string, own []string) (variants []Variant) {
 	add := func(v Variant) {
 		if len(v.Set)+len(v.Vary) > 0 && !slices.ContainsFunc(variants, func(known Variant) bool {

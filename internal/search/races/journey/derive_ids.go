@@ -30,7 +30,7 @@ func (j Journey) otherIDs(at int) (variants []Variant, chooses bool) {
 		isListed := locationOf(own) != own.Pointer+own.Path
 		isInBody := strings.Contains(step.Path()+string(step.Request.Body), "${"+name) && !isInPath
 		if locationOf(own) == "" || !isInBody && !(isInPath && isListed) {
-			continue // The value is a credential, or names the thing that the requests must share.
+			continue // The value is a credential, or names the resource that the requests must share.
 		}
 		chooses = true
 		for _, other := range j.siblings(at, provider, own) {

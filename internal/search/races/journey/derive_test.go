@@ -109,7 +109,7 @@ func TestALogThatManyRoutesWriteIsIncidental(t *testing.T) {
 	require.Equal(t, []string{"log"}, j.Plan(effects, Settings{Copies: 2}, everything).Incidental)
 }
 
-func TestACreationIsSentAgainWithTheDeletionOfItsThing(t *testing.T) {
+func TestACreationIsSentAgainWithTheDeletionOfItsResource(t *testing.T) {
 	parent := sent("SELECT * FROM pools WHERE id = 1", "UPDATE pools SET used = 7 WHERE id = 1")
 	steps := []load.Step{step("take", "/take", "id"), step("free", "/free/${id}")}
 	require.Equal(t, map[string]string{"take:again": "/take "}, firstCandidates(t, steps, parent, parent))

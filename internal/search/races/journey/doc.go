@@ -16,7 +16,7 @@
 //	bid,bid:value        a request that reads a table without a lock and writes it, and a variant with other values
 //	vote,vote:value-id   such a request, and a variant with another ID from the same list or route
 //	invite,invite:limit  such a request twice, after as many repetitions as leave room for only one more
-//	cancel,book:again    a request, and the request that has created its thing once more
+//	cancel,book:again    a request, and the request that has created its resource, sent again
 //	pay,refund           two requests that may write, if the second needs no value of the first
 //	pay,refund:browser   one of these groups, with its second request from another session
 //	charge:retry         a step of --idempotent, repeated under faults until it succeeds
@@ -40,9 +40,9 @@
 // "session" or "api_key". Many services renew a session with every response, so a name that an earlier response or a
 // refusal also has counts only for a step with a word such as "login" or "otp". Tokens within HTML are not recognized.
 //
-// If all but one request of a group have the status 429 or 503, they have not met, and the run does not count. A group
-// whose requests never overlap does not count either, but does not fail, because a lock in memory looks the same as a
-// server with one worker.
+// If all but one request of a group have the status 429 or 503, they were throttled, and the run does not count. A
+// group whose requests never overlap does not count either, but does not fail, because a lock in memory looks the same
+// as a server with one worker.
 //
 //simvet:outside it describes requests to real programs
 package journey

@@ -11,14 +11,14 @@ import (
 // This file handles journeys that were recorded from test suites. Each test creates a resource, uses it in one way, and
 // deletes it. So most steps do not matter to later steps, and different operations never use the same resource.
 
-// An episode is the steps from one that creates a thing to the one that deletes it, if no later step needs any of them.
+// An episode is the steps from the creation of a resource to its deletion, if no later step needs any of them.
 type episode struct{ first, last int }
 
 func (e episode) has(step int) bool { return e.first <= step && step <= e.last }
 
 var lastPlaceholder = regexp.MustCompile(`\$\{([^}|]*)[^}]*\}/?$`)
 
-// episodes returns the episodes of the journey that are not part of another one.
+// episodes returns the episodes of the journey that are not nested in another episode.
 func (j Journey) episodes(all []footprint) (found []episode) {
 	for last := len(j.Steps) - 1; last > 0; last-- {
 		name := lastPlaceholder.FindStringSubmatch(j.Steps[last].withoutQuery())
@@ -67,7 +67,7 @@ func isPersonal(h load.Header) bool { return strings.Contains(h.Value, "${") || 
 
 func isAuthorization(h load.Header) bool { return strings.EqualFold(h.Name, "Authorization") }
 
-// aimedAt returns the step with the resource and the credentials of another step. It is not ok unless their paths begin
+// aimedAt returns the step with the resource and the credentials of another step. ok is false unless their paths begin
 // alike up to a placeholder, as /feeds/${a}/refresh and /feeds/${b} do.
 func (s Step) aimedAt(other Step) (_ Step, ok bool) {
 	own, others := strings.Split(s.withoutQuery(), "/"), strings.Split(other.withoutQuery(), "/")
@@ -89,7 +89,8 @@ func (s Step) aimedAt(other Step) (_ Step, ok bool) {
 	return s, ok
 }
 
-// mayAim reports whether the second step can be aimed at the thing of the first, and then needs no step between them.
+// mayAim reports whether the second step can be redirected to the resource of the first step (see aimedAt), and then
+// needs no step between them.
 func (j Journey) mayAim(first, second int) bool {
 	aimed, ok := j.Steps[second].aimedAt(j.Steps[first])
 	own := j.Steps[first].Request

@@ -20,7 +20,7 @@ type footprint struct {
 	logsIn     bool // see Step.mayLogIn
 	// mayWrite is also set for a POST that has only read: it may write in another order, as in write skew.
 	mayWrite bool
-	opaque   bool         // opaque says that the step writes although no statement shows it, as in a function.
+	opaque   bool         // opaque says that the step writes although no statement shows it, as in a stored function.
 	uses     map[int]bool // uses has the steps whose values or cookies the step needs, also indirectly.
 	// showsMemory says that the step only reads, and that its response may not come from the databases. fillsCache
 	// says that the step reads less when it is sent again.
@@ -65,8 +65,8 @@ func (j Journey) footprints(effects []Effect) []footprint {
 	return all
 }
 
-// handlerOf returns the route of a step with the shapes of its statements. All operations of GraphQL or JSON-RPC have
-// one route, so a step without statements is like no other.
+// handlerOf returns the route of a step with the shapes of its statements. All operations of GraphQL or JSON-RPC share
+// one route, so a step without statements gets a unique result.
 func handlerOf(step Step, statements []dbwire.Statement) string {
 	if len(statements) == 0 {
 		return step.ID
@@ -192,7 +192,7 @@ func (s Step) isSafe() bool {
 
 var loginRoute = regexp.MustCompile(`(?i)^POST .*\b((log|sign)[-_]?in|sessions?)/?$`)
 
-// IsLogin reports whether the route of the step is named like one that begins a session.
+// IsLogin reports whether the name of the step's route suggests a login.
 func (s Step) IsLogin() bool { return loginRoute.MatchString(s.route()) }
 
 // IsDeletion reports whether the method, the name, the URL or the body of the step asks to remove something.

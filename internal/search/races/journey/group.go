@@ -11,11 +11,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// Group is one check: steps that are sent at the same time, or a single one that is repeated under faults. It starts
+// Group is one check: steps that are sent at the same time, or a single step that is repeated under faults. It starts
 // from the state before its first step.
 type Group struct {
 	Steps []string `json:"steps"` // Steps has IDs, in the order of the journey.
-	// Needs has the steps after the first one that are sent beforehand, because the last one depends on them.
+	// Needs has the steps after the group's first step that are sent beforehand, because the group's last step depends
+	// on them.
 	Needs []string `json:"needs,omitempty"`
 	// Login has the steps that a second browser sends after Needs, to prepare its session for the last of Steps.
 	Login []string `json:"login,omitempty"`
@@ -47,8 +48,8 @@ func (g Group) Name() string {
 	return strings.Join(g.Steps, ",")
 }
 
-// Family returns the name of the group of copies for a step with its variant, and otherwise the name of the group.
-// A twin has the family of its group.
+// Family returns the name that related groups share. For a step with its variant, that is the name of the group that
+// sends copies of the step. For any other group, it is the group's own name. A twin has the family of its group.
 func (g Group) Family() string {
 	g = g.inOneBrowser()
 	if g.Variant != nil && g.Steps[0] == withoutSuffix(g.Steps[1]) {
@@ -161,7 +162,7 @@ const (
 	ServerError
 	NoRecovery
 	ResponsesDiffer
-	Unranked // The failure is not one of a comparison. The service may have crashed, for example.
+	Unranked // The failure does not come from a comparison. The service may have crashed, for example.
 	// Disclosure is as serious as WrongData. It comes last, so that the other ranks keep their numbers.
 	Disclosure
 	DoubleGrant  // is as serious as Disclosure
@@ -176,7 +177,7 @@ func (r Rank) String() string {
 }
 
 // Key returns the name of the invariant that a finding of the group breaks. places has the tables and columns with
-// wrong data, so that a known or accepted finding does not hide another one of its group.
+// wrong data, so that a known or accepted finding does not hide a different finding of the same group.
 func (g Group) Key(r Rank, places ...string) string {
 	key := g.Name() + ": " + r.String()
 	if len(places) > 0 {
@@ -188,7 +189,8 @@ func (g Group) Key(r Rank, places ...string) string {
 // UncheckedKey returns the name under which the search counts the group's runs that could check nothing.
 func (g Group) UncheckedKey() string { return g.Name() + ": nothing was checked" }
 
-// ThrottledKey returns the name under which the search counts the group's runs whose requests have not met.
+// ThrottledKey returns the name under which the search counts the group's runs in which the service has throttled the
+// requests, so that they have not overlapped.
 func (g Group) ThrottledKey() string { return g.Name() + ": throttled" }
 
 // Verdict is what the driver has found in a run of a group.

@@ -19,7 +19,8 @@ import (
 // Journey is the steps of one user: a workflow of a job file.
 type Journey struct {
 	Name string
-	// After names the journeys that run first, also those that they wait for, in the order in which they run.
+	// After names the journeys that must run before this journey, directly or indirectly, in the order in which they
+	// run.
 	After   []string
 	Row     []load.Value // Row is the first row of the data file.
 	Secrets []load.Value
@@ -187,7 +188,7 @@ func (s Step) String() string {
 	return strings.TrimSpace(fmt.Sprintf("%s: %s %s %.*s", s.Name, s.Request.Method, s.Path(), maxBody, body))
 }
 
-// provider returns the position of the step before the given one that provides a placeholder, or -1.
+// provider returns the position of the earlier step that provides a placeholder for the given step, or -1.
 func (j Journey) provider(step int, placeholder string) int {
 	for i, s := range slices.Backward(j.Steps[:step]) {
 		if s.provides(placeholder) {

@@ -25,7 +25,7 @@ func (e Effect) countReads() (count int) {
 	return count
 }
 
-// NoteRepetition takes the number of reads that the step has had when it was sent again.
+// NoteRepetition records how many reads the step has made when it was sent again.
 func (e *Effect) NoteRepetition(reads int) { e.Repeatable, e.Cached = true, reads < e.countReads() }
 
 // Plan is the groups of a journey.
@@ -51,15 +51,16 @@ func (p Plan) IsLate(g Group) bool { return p.late[g.Name()] || p.late[g.Family(
 // A Selector returns those names of groups that the user has selected.
 type Selector func(names []string) map[string]bool
 
-// A recorded test suite sends most routes many times. After maxEarly groups with the same routes, the others are late.
+// A recorded test suite sends most routes many times. After maxEarly groups with the same routes, further groups with
+// these routes are late: see Plan.IsLate.
 const maxEarly = 3
 
-// The number of pairs is quadratic, so the plan bounds those that take their time from likelier groups: pairs whose
-// statements show no common data, and the other late ones.
+// The number of pairs is quadratic, so the plan bounds the pairs that would take time from likelier groups.
+// maxUnrelated bounds the pairs whose statements show no common data, and maxSimilar bounds all other late pairs.
 const maxUnrelated, maxSimilar = 100, 2000
 
-// A group with more than maxRepeatedSteps steps before it leaves out the finished episodes. An episode may have left
-// something behind, so a short journey is repeated as it is.
+// A group with more than maxRepeatedSteps steps before it leaves out the finished episodes (the steps from the creation
+// of a resource to its deletion). An episode may have left data behind, so a short journey is repeated in full.
 const maxRepeatedSteps = 16
 
 // The likelihoods of a race, from the highest.

@@ -17,7 +17,7 @@ const (
 	approachLimit = "repeating reaches none: if there is one, add steps that leave room for only one more"
 )
 
-// Probe says what the service has made of a candidate.
+// Probe says how the service has responded to a candidate.
 type Probe struct {
 	Candidate Group
 	Accepted  int  // how often in a row it has accepted the variant of a derived group
@@ -26,7 +26,7 @@ type Probe struct {
 	NeedsFirst bool
 }
 
-// maxProbedPairs bounds the pairs of one run, which an environment variable has to hold.
+// maxProbedPairs bounds the pairs of one run, because they are passed in an environment variable.
 const maxProbedPairs = 50
 
 // WithoutDependent returns the groups without the pairs whose second request needs a value of the first, although no
@@ -67,7 +67,8 @@ func (p Plan) mayList(earlier int, ids []string) bool {
 	})
 }
 
-// Resolve returns the groups that fit, and the gaps that the others leave. A candidate without a probe does not fit.
+// Resolve returns the candidates that fit as groups, and a gap for the candidates that do not. A candidate without a
+// probe does not fit.
 func (d Derivation) Resolve(probes []Probe) (groups []Group, gaps []Gap) {
 	open, most := maps.Clone(d.Gaps), map[string]int{}
 	for _, p := range probes {

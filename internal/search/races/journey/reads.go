@@ -27,7 +27,7 @@ func (j Journey) markMemory(all []footprint, effects []Effect, ignored []string)
 	}
 }
 
-// isWrittenBy reports whether another step writes to the path of this one, or to a path above or below it.
+// isWrittenBy reports whether step b writes to the URL path of step a, or to a path above or below it.
 func (a footprint) isWrittenBy(b footprint) bool {
 	own, other := strings.Split(a.route, " ")[1]+"/", strings.Split(b.route, " ")[1]+"/"
 	return b.writes && (strings.HasPrefix(own, other) || strings.HasPrefix(other, own))

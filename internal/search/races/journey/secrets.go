@@ -26,7 +26,8 @@ func (all Journeys) AddSecrets(to *redact.Secrets) {
 	}
 }
 
-// isLiteralCredential reports whether a field has a value that no Variant may copy, because failure files keep those.
+// isLiteralCredential reports whether a field has a literal credential as its value. No Variant may copy such a value,
+// because variants are stored in failure files.
 func isLiteralCredential(field, value string) bool {
 	value = plain(value)
 	return redact.IsCredential(path.Base(field), value) && !redact.IsCommon(value) && !strings.Contains(value, "${")
@@ -44,7 +45,7 @@ func (s Script) declaringSecrets() Script {
 	s.Journeys = slices.Clone(s.Journeys)
 	for i := range s.Journeys {
 		j := &s.Journeys[i]
-		// A cell becomes a defined value, because only that may have a placeholder.
+		// A credential in the data row becomes a defined value, because only defined values may have placeholders.
 		var row, defined []load.Value
 		for _, v := range j.Row {
 			if replaced := d.ReplaceInValue(v.Name, v.Value); replaced != v.Value {

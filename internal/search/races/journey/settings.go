@@ -44,7 +44,7 @@ type Settings struct {
 	Idempotent []string `json:"-"` // The steps with these IDs are repeated under faults.
 }
 
-// In Settings.Ignore, these mark the keys, and the steps that are no Group.Reads.
+// In Settings.Ignore, RedisPrefix marks a Redis key, and StepPrefix marks a step that is left out of Group.Reads.
 const RedisPrefix, StepPrefix = "redis:", "step:"
 
 // Validate returns an error that names the flag with a wrong value.
@@ -160,7 +160,7 @@ func (s Settings) Flags() (flags []string) {
 	return flags
 }
 
-// Name returns the name of the job file, as the scenarios of its groups have it.
+// Name returns the name of the job file as it appears in the scenario names of its groups.
 func (s Settings) Name() string {
 	name, _, _ := strings.Cut(s.File[strings.LastIndexByte(s.File, '/')+1:], ".")
 	return uniqueID(name, map[string]bool{})

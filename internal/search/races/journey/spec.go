@@ -12,9 +12,9 @@ import (
 // SpecVariable is the environment variable with the path of the driver's Spec, a file of JSON.
 const SpecVariable = "WINDTUNNEL_JOURNEY"
 
-// GroupVariable is the environment variable with the driver's only test, a list of Groups in JSON that have the same
-// first step. A run so does not depend on which other groups a search has. Without it, each journey is a test that is
-// sent once, with Marks. The name of that test is the ID of its first step.
+// GroupVariable is the environment variable with the driver's only test: a JSON list of Groups that have the same first
+// step. The driver sees no other groups, so they cannot affect a run. If the variable is not set, each journey is a
+// test that is sent once, with Marks. The name of that test is the ID of its first step.
 const GroupVariable = "WINDTUNNEL_GROUP"
 
 // OrderingVariable is the environment variable with the Ordering of the driver's group.
@@ -25,14 +25,14 @@ type Ordering string
 
 // The orderings.
 const (
-	Unordered  Ordering = ""     // random delays
-	OneOrder   Ordering = "one"  // the host
-	ManyOrders Ordering = "many" // the host, again and again from the same data
+	Unordered  Ordering = ""     // Random delays decide the order.
+	OneOrder   Ordering = "one"  // The host decides, and runs one order.
+	ManyOrders Ordering = "many" // The host decides, and runs many orders from the same data.
 	// ManyGroups is ManyOrders for one group after another. The serial runs take place in the same cluster.
 	ManyGroups Ordering = "groups"
 	// RandomGroups is ManyGroups with random delays in place of orders.
 	RandomGroups Ordering = "random"
-	// Probing sends no group. It finds out which derived ones the service accepts: see Group.Fit.
+	// Probing sends no group. It finds out which derived groups the service accepts: see Group.Fit.
 	Probing Ordering = "probing"
 )
 
@@ -64,8 +64,9 @@ func (s Spec) HasSQLite() bool {
 	return slices.ContainsFunc(s.Servers, func(server Server) bool { return server.Kind == control.SQLite })
 }
 
-// A Mark ends a period of a journey that is sent once. The first mark ends the start of the service, the second a
-// period without requests, the third the journeys that this one waits for, and each further one a step.
+// A Mark ends a period of a journey that is sent once. The first mark ends the start of the service. The second mark
+// ends a period without requests. The third mark ends the journeys that must run first, and each further mark ends a
+// step.
 type Mark struct {
 	At        time.Duration `json:"-"` // At is the virtual time since the run began.
 	Wrote     bool          // See Effect.
@@ -75,8 +76,8 @@ type Mark struct {
 	Again, Failed bool
 }
 
-// CutRepetitions takes the marks and the statements of repeated steps out of an observation. again counts the reads
-// of each repetition without a failure, by the position of their step.
+// CutRepetitions takes the marks and the statements of repeated steps out of an observation. again has the number of
+// reads of each repetition that has not failed, by the position of its step.
 func CutRepetitions(all []Mark, statements []dbwire.Statement) (marks []Mark, _ []dbwire.Statement, again map[int]int) {
 	again = map[int]int{}
 	for i, m := range all {
@@ -112,9 +113,9 @@ const SettleTime = time.Second
 func (s Step) Wait() time.Duration { return max(SettleTime, s.Pause) }
 
 // IgnoredWork returns the statements that write only ignored tables, and that the service has sent only after its
-// responses, such as a buffered log's inserts. They count as the statements of Idle do.
+// responses, such as a buffered log's inserts. Like the statements of Idle, they count as background work.
 func (j Journey) IgnoredWork(marks []Mark, statements []dbwire.Statement, ignored []string) (late []dbwire.Statement) {
-	const linger = 20 * time.Millisecond // The sequencer orders what begins sooner.
+	const linger = 20 * time.Millisecond // Statements that begin sooner after a response are ordered by the sequencer.
 	isCompared := func(table string) bool {
 		return !slices.ContainsFunc(ignored, func(pattern string) bool {
 			matches, _ := path.Match(pattern, table) // A pattern with an error matches nothing.
@@ -146,8 +147,8 @@ func between(from, until Mark, statements []dbwire.Statement) []dbwire.Statement
 	})
 }
 
-// Effects assigns the statements of the service to the steps of a journey. It leaves out those that the service also
-// sends while it is idle, such as the polling of a queue, and further background work.
+// Effects assigns the statements of the service to the steps of a journey. It leaves out the statements that the
+// service also sends while it is idle, such as the polling of a queue, and the background work in further.
 func Effects(marks []Mark, statements []dbwire.Statement, further ...dbwire.Statement) []Effect {
 	background := map[string]bool{}
 	for _, s := range append(Idle(marks, statements), further...) {

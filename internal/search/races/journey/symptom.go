@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// Symptom is what a client sees of a finding, and in no serial order. It is zero if only the data shows the finding.
+// Symptom is what a client sees in a run with a finding, but in no serial order. It is zero if only the data shows the
+// finding.
 type Symptom struct {
 	Statuses    []int // the statuses of the responses, sorted; 0 for a request without a response
 	EqualBodies bool  // whether the first two responses must also be equal, as with one number for two invoices
@@ -52,9 +53,9 @@ func (s Symptom) isServerError() bool {
 	return slices.ContainsFunc(s.Statuses, func(status int) bool { return status == 0 || status >= 500 })
 }
 
-// conclusion returns the commands of the shell that set the result after a round with the symptom. Other responses
-// than errors may be right for the data that earlier rounds have left, and a correct service may read the same value
-// for both requests.
+// conclusion returns the shell commands that set the result after a round with the symptom. Only a server error is
+// certainly a bug. Any other response may be right for the data that earlier rounds have left, and a correct service
+// may read the same value for both requests.
 func (s Symptom) conclusion() string {
 	const (
 		shown = `result="round $round has the responses of the failure"`

@@ -25,7 +25,8 @@ type Variant struct {
 	Tries int `json:"tries,omitempty"`
 }
 
-// Of returns the nth repetition of the variant of a step, from 1. Of its checks, only the status still applies.
+// Of returns the nth repetition of the variant of a step, counted from 1. The variant keeps only the step's status
+// checks.
 func (v Variant) Of(s Step, n int) Step {
 	for _, name := range slices.Sorted(maps.Keys(v.Set)) {
 		s = s.with(name, v.Set[name])
@@ -51,7 +52,7 @@ var (
 	endOfName  = regexp.MustCompile(`@|%40|"?\]?$`)
 )
 
-// vary returns the nth other value of the same form: a number or a date is later, and a name or an address is longer.
+// vary returns the nth alternative value of the same form: a larger number, a later date, or a longer name or address.
 func vary(value string, n int) string {
 	if value == "true" || value == "false" {
 		return strconv.FormatBool(value == "false")
@@ -64,7 +65,7 @@ func vary(value string, n int) string {
 	return fmt.Sprintf("%s%c%c%s", value[:at], 'a'+n/26%26, 'a'+n%26, value[at:])
 }
 
-// fields returns the values of a request that can be varied. Those with a placeholder cannot.
+// fields returns the values of a request that can be varied, which excludes values with a placeholder.
 func (s Step) fields() map[string]string {
 	fields := map[string]string{}
 	addPairs := func(place, text string) {

@@ -9,16 +9,16 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A failure file has an order as choices: one that turns the ordering on, one that adds the steps of the clock, and one
-// for each preemption and deferred commit. These are named after their statements, so they still apply when a request
-// gets statements for other tables.
+// A failure file stores an order as choices: a choice that turns the ordering on, a choice that adds the steps of the
+// clock, and a choice for each preemption and deferred commit. The last two kinds are named after their statements, so
+// they still apply after an edit adds statements for other tables to a request.
 
-// enabling returns the question whether a run is ordered. Its answer is the version of this encoding.
+// enabling returns the choice that says whether a run is ordered. Its value is the version of this encoding.
 func enabling() choice.Choice {
 	return choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, "order"), Alternatives: 2}
 }
 
-// clock returns the question whether an order has steps with the ClockLabel.
+// clock returns the choice that says whether an order has steps with the ClockLabel.
 func clock() choice.Choice {
 	return choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, "order/clock"), Alternatives: 2}
 }
@@ -29,10 +29,11 @@ func IsOrder(choices map[string]int) bool { return choices[enabling().Key()] != 
 // SerialChoices returns the choices of the order in which each request ends before the next one begins.
 func SerialChoices() map[string]int { return choicesOf(nil) }
 
-// questions counts the questions of one order by their labels.
+// questions creates the choices of one order. It counts them by label, to give each a unique key.
 type questions map[string]uint64
 
-// after returns the question which request follows some steps. The answer is its number from 1, or 0 for no preemption.
+// after returns the choice of the request that follows some steps. Its value is the request's number from 1, or 0 for
+// no preemption.
 func (q questions) after(steps []Step) choice.Choice {
 	label, weights := "order/first", []uint32{12, 1, 1, 1, 1}
 	if n := len(steps); n > 0 {
@@ -45,7 +46,7 @@ func (q questions) after(steps []Step) choice.Choice {
 	}
 }
 
-// deferral returns the question whether the commit of a statement is deferred.
+// deferral returns the choice that says whether the commit of a statement is deferred.
 func (q questions) deferral(statement string) choice.Choice {
 	label := fmt.Sprintf("order/deferred commit (%s)", statement)
 	q[label]++

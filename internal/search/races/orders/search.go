@@ -12,7 +12,8 @@ import (
 const (
 	// maxAge is the virtual time after which a cluster gets no further order, because the user's tokens may expire.
 	maxAge = 4 * time.Minute
-	// maxBoundedRuns ends a search that cannot become complete, in favour of random runs.
+	// maxBoundedRuns is the number of orders after which a search that cannot become complete ends, to leave time for
+	// random runs.
 	maxBoundedRuns = 48
 	// maxRestarts allows for statements that a service sends only once, such as those that fill a cache.
 	maxRestarts = 2
@@ -39,7 +40,7 @@ type Search struct {
 	Unjudged   string   // see control.Judgement
 	SharesData bool     // two of the requests have had conflicting statements
 
-	tree           *tree // nil until the order in lockstep has run
+	tree           *tree // nil until the first order, in which the requests take turns, has run
 	bound          Bound
 	stopped        bool
 	runs, restarts int
@@ -119,14 +120,14 @@ func (s *Search) Bound() Bound {
 	return ""
 }
 
-// Stop ends the search. An earlier bound remains, as it is the likely cause.
+// Stop ends the search with a bound. If the search already has a bound, that bound is kept, as it is the likely cause.
 func (s *Search) Stop(b Bound) {
 	s.stopped, s.bound, s.Tainted = true, cmp.Or(s.bound, b), s.Tainted || b != TooLong
 }
 
 // Started implements Director.
 func (s *Search) Started() {
-	if s.phase != closed { // The previous cluster lacks its second control.
+	if s.phase != closed { // The previous cluster has not run its closing serial order.
 		s.tree = nil
 	}
 	s.phase, s.lived, s.walk = opening, 0, nil
@@ -171,7 +172,7 @@ func (s *Search) Defers(label string) bool {
 // OrdersClock implements Director.
 func (s *Search) OrdersClock() bool { return s.phase == exploring && s.clock }
 
-// refine adds the steps that an order has shown to matter. If there are new ones, the enumeration begins again.
+// refine adds the steps that an order has shown to matter. If it adds any, the enumeration begins again.
 //
 // A plain read sees all of a statement or nothing. So the commit of a statement needs a step only if another request
 // writes or locks one of its tables.
@@ -211,7 +212,7 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 	switch {
 	case s.phase == exploring:
 		s.explore(t, j)
-	case !j.Equal && j.Unjudged != "": // The control says nothing about the memory.
+	case !j.Equal && j.Unjudged != "": // A serial order without a verdict says nothing about the service's memory.
 		s.phase = closed
 		s.Stop(Unchecked)
 	case !j.Equal && !onlyResponses, s.phase == closing && t.Lacking,

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// program has the statements of each request. a and b read a table, and A and B write it. ? reads a, and skips the next
-// statement if that was written. ( takes a lock, and ) releases it.
+// program has the statements of each request, one character each. "a" and "b" read a table, and "A" and "B" write it.
+// "?" reads table a, and skips the next statement if that table was written. "(" takes a lock, and ")" releases it.
 type program []string
 
 // run returns the steps, and a text that only equivalent orders share.
@@ -139,7 +139,7 @@ func TestATaintedSearchRulesOutAllOrders(t *testing.T) {
 	}
 }
 
-// Failure files have these keys.
+// Stored failure files contain the keys of these choices, so the keys must not change.
 func TestStoredChoicesRepeatAnOrderAfterAnEdit(t *testing.T) {
 	stored := map[string]int{"config order 0": 1, "config order/request 1 (a) 0": 2, "config order/request 2 (a) 0": 1}
 	steps, _ := program{"aA", "aA"}.run(lockstep)

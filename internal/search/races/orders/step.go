@@ -24,8 +24,8 @@ type Step struct {
 	Label     string // the verb and the tables of the statement, or empty
 	Footprint footprint.Footprint
 	After     []int // the indexes of steps that have unblocked the request
-	// Caveat bounds the search if the step conflicts with another request. Timed does so only if both requests have
-	// it.
+	// Caveat becomes the Bound of the search if the step conflicts with another request. The caveat Timed does so only
+	// if both requests have it.
 	Caveat Bound
 	Commit Commit
 }
@@ -43,7 +43,7 @@ const (
 // ClockLabel is the label of a step that lets a request read the time, and ends before its statement arrives.
 const ClockLabel = "clock"
 
-// A Picker returns which of the enabled requests takes the next step. The earlier steps no longer change.
+// A Picker returns which of the enabled requests takes the next step. The steps that it gets are final.
 type Picker func(steps []Step, enabled []int) int
 
 // Trace is an order that has ended.

@@ -83,7 +83,7 @@ func (w *walk) pick(steps []Step, enabled []int) int {
 	return request
 }
 
-// follow compares the steps before the branch with the steps of the tree, and adds the later ones to it.
+// follow compares the steps before the branch with the steps of the tree, and adds the later steps to the tree.
 func (w *walk) follow(steps []Step) {
 	for ; w.followed < len(steps) && !w.diverged && !w.redundant; w.followed++ {
 		n, step := w.path[w.followed], steps[w.followed]
@@ -101,8 +101,8 @@ func (w *walk) follow(steps []Step) {
 	}
 }
 
-// finish plans the reversal of each race of the order. It is not ok if the order has diverged, or a race could not be
-// reversed.
+// finish plans the reversal of each race of the order. It returns false if the order has diverged, or a race could not
+// be reversed.
 func (w *walk) finish(steps []Step, requests int) (ok bool) {
 	w.follow(steps)
 	if w.diverged || len(steps) <= w.depth {
@@ -121,7 +121,7 @@ func (w *walk) finish(steps []Step, requests int) (ok bool) {
 	return ok
 }
 
-// plan makes sure that one of some requests has a branch at a node, and reports whether there is any.
+// plan makes sure that one of the given requests has a branch at a node. It returns false if that is not possible.
 func (t *tree) plan(n *node, requests []int) bool {
 	isCovered := func(r int) bool { return n.isAsleep(r) || slices.Contains(n.planned, r) }
 	if len(requests) > 0 && !slices.ContainsFunc(requests, isCovered) {
@@ -138,7 +138,8 @@ type history struct {
 
 func (h *history) happensBefore(i, j int) bool { return h.clocks[j][h.steps[i].Request] > i }
 
-// add computes the next clock. It returns the earlier steps that only a conflict orders before this one.
+// add computes the vector clock of the next step. It returns the earlier steps that race with it: they happen before it
+// only because of a conflict.
 func (h *history) add(requests int) (races []int) {
 	j, clock := len(h.clocks), make([]int, requests)
 	h.clocks = append(h.clocks, clock)

@@ -108,7 +108,7 @@ func (p *Page) addDifference(d equivalence.Difference, how, otherwise string) {
 	p.Tables[at].row(otherwise, d.Rows.Expected).Differs[column] = true
 }
 
-// row finds or adds a row. The first one belongs to the failing run.
+// row finds or adds a row. The table's first row belongs to the failing run.
 func (t *table) row(run string, cells []string) *row {
 	at := slices.IndexFunc(t.Rows, func(r *row) bool { return r.Run == run && slices.Equal(r.Cells, cells) })
 	if at < 0 {

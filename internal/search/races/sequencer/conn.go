@@ -97,7 +97,7 @@ func (q *Sequencer) noteDial(p nodes.Packet) {
 	q.conns[p.Conn] = &conn{q: q, id: q.dials, server: p.Receiver, log: q.logs[p.Receiver]}
 }
 
-// observedLog returns the log, which then passes its next statements to this connection.
+// observedLog returns the log, after directing its next statements to this connection.
 func (c *conn) observedLog(at int64) *dbwire.Log {
 	c.log.Transactions = nil
 	c.log.Observe = func(decoder *dbwire.Connection, s *dbwire.Statement) {
@@ -135,7 +135,7 @@ func shapeOf(s *dbwire.Statement) string {
 	return strings.Join(s.Names, " ")
 }
 
-// noteStatement takes a statement on which the server begins to work.
+// noteStatement records a statement that the server begins to execute.
 func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 	var e footprint.Effect
 	if c.log.Database.SQL {
@@ -179,8 +179,8 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 	}
 }
 
-// notePeriodic takes a statement that the idle service sends, too. A poll of an SQL database counts only if it finds
-// rows, or if a request may have sent it.
+// notePeriodic records a statement that the service also sends while it is idle. A poll of an SQL database counts only
+// if it finds rows, or if a request may have sent it.
 func (c *conn) notePeriodic(s *dbwire.Statement, e footprint.Effect) {
 	q := c.q
 	if q.isOrdering() && e.Writes() {
@@ -245,7 +245,7 @@ func (c *conn) noteFailure(s *dbwire.Statement, at int64) {
 	}
 }
 
-// noteClose follows a client that closes the connection. The server then releases its locks.
+// noteClose records that the client has closed the connection. The server then releases the client's locks.
 func (c *conn) noteClose(at int64) {
 	if c.exchange != nil {
 		c.q.order.abandon(c.exchange, orders.Timed, at)

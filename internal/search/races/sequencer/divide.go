@@ -6,9 +6,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/orders"
 )
 
-// Computing takes no virtual time, so a step would be atomic. On a real server, others run between the moment at which
-// a request reads the clock and its statement, and between the snapshot of a statement and its commit. Where the
-// director asks for it, each of these parts is therefore a step of its own.
+// Computing takes no virtual time, so a step would be atomic. On a real server, other requests can run between the
+// moment at which a request reads the clock and its statement, and between the snapshot of a statement and its commit.
+// Where the orders.Director asks for it, each of these parts is therefore a step of its own.
 
 // divide takes the frame that has begun the connection's exchange, and sends what belongs to the current step.
 func (c *conn) divide(f network.Frame, send func(network.Frame), isOnlyStatement bool) {
@@ -52,7 +52,8 @@ func (c *conn) deferCommit(f network.Frame, send func(network.Frame), step *orde
 	return f
 }
 
-// translateReply undoes the effects of deferCommit. The server's flow control counts the bytes that it removes.
+// translateReply undoes the effects of deferCommit on a reply. It counts the bytes that it removes, because the
+// server's flow control still expects the client to confirm them.
 func (c *conn) translateReply(data []byte) []byte {
 	if c.translate == nil {
 		return data

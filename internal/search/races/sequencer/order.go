@@ -14,18 +14,20 @@ import (
 
 // These are in nanoseconds of virtual time.
 const (
-	// calm outlasts a round trip, so that all direct consequences of an event are seen.
+	// calm is how long a step must be quiet to be complete. It is longer than a round trip, so that all direct
+	// consequences of an event are seen.
 	calm = int64(3 * time.Millisecond)
-	// linger outlasts the opening of a connection. Work that begins later after a response is not ordered.
+	// linger is how long the sequencer waits for more work after a response. It is longer than opening a connection
+	// takes. Work that begins later is not ordered.
 	linger = int64(20 * time.Millisecond)
-	// maxSleep is the silence after which a request is taken to wait for another one.
+	// maxSleep is how long a request may be silent before it is assumed to wait for another request.
 	maxSleep = int64(3 * time.Second)
 )
 
 const (
 	maxSteps = 2000
-	// A request lets the others go first once it repeats a statement more than maxPolls times with sleeps between, or
-	// more than maxSpins times without.
+	// A request lets the other requests go first once it repeats a statement more than maxPolls times with sleeps in
+	// between, or more than maxSpins times without sleeps.
 	maxPolls, maxSpins = 3, 100
 )
 
@@ -151,7 +153,7 @@ func (o *order) countRepetition(r *request, statement string, limit int) {
 	}
 }
 
-// noteReply takes a part of a reply. Only the last one is held, since a server waits until a large result is read.
+// noteReply records a part of a reply. Only the last part is held, since a server waits until a large result is read.
 func (o *order) noteReply(x *exchange, isLast bool, at int64) {
 	// The current step has unblocked the statement.
 	if current := len(o.Steps) - 1; isLast && !x.replied && x.step < current {
@@ -190,7 +192,7 @@ func (o *order) whenEnded(respond func()) {
 	o.noteEvent(o.clock.Now)
 }
 
-// advance takes the next step if the latest one is complete.
+// advance takes the next step if the latest step is complete.
 func (o *order) advance() {
 	if o.running != nil {
 		if end := max(o.endOfStep(), o.endOfRetries()); end > o.clock.Now {
@@ -260,7 +262,7 @@ func (o *order) completeStep() {
 	}
 }
 
-// enabled returns the requests that can take a step. Those that poll do so only if no other can.
+// enabled returns the requests that can take a step. A request that polls is enabled only if no other request is.
 func (o *order) enabled() (enabled []int) {
 	var polling []int
 	for i, r := range o.requests {

@@ -24,7 +24,8 @@ import (
 type Group struct {
 	Director orders.Director
 	Requests int
-	// Expected has for some of the requests what they have sent in a new cluster. See orders.Trace.Lacking.
+	// Expected has, for some of the requests, the statements that they have sent in a new cluster. See
+	// orders.Trace.Lacking.
 	Expected [][]dbwire.Statement
 }
 
@@ -54,8 +55,8 @@ type Sequencer struct {
 	group  Group
 	unsent []map[string]footprint.Footprint // what is left of Group.Expected, by labelOf
 	order  *order                           // the latest order, or nil
-	// ordered is what the steps have touched, periodic what the statements of Config.Idle have, and late what other
-	// statements have touched between the orders.
+	// These are the footprints of the ordered steps, of the statements of Config.Idle, and of all other statements
+	// between two orders.
 	ordered, periodic, late footprint.Footprint
 	lateMayRace             bool // late has more than plain inserts, whose order does not matter
 }

@@ -11,12 +11,12 @@ import (
 // SQLite differs from a server in two ways. The service sends the result of a statement itself, and a statement that is
 // blocked sleeps and tries again, so it does not continue at the moment at which the lock is released.
 
-// maxBusySleep outlasts the longest sleep of SQLite's busy handler.
+// maxBusySleep is longer than the longest sleep of SQLite's busy handler.
 const maxBusySleep = int64(110 * time.Millisecond)
 
 func (c *conn) isSQLite() bool { return c.log != nil && c.log.Database.InProcess }
 
-// noteOutlasting follows a statement of SQLite that has ended while its transaction or its cursor stays open.
+// noteOutlasting records that an SQLite statement has ended while its transaction or its cursor stays open.
 func (c *conn) noteOutlasting(s *dbwire.Statement, at int64) {
 	if c.open != nil {
 		c.touch("snapshot", c.tx.Outlast(s.Failed, c.decoder.InBlock), at)

@@ -21,8 +21,9 @@ const (
 	maxUnnamedFile = 1 << 20 // A larger file is probably a binary, unless --files names it.
 )
 
-// ReadFiles returns the files below a folder that the service sees: those in the named files and folders. Without
-// names, they are all but what a running service hardly needs; see isUnneeded.
+// ReadFiles returns the files below a folder that the service sees. These are the named files, and the files in the
+// named folders. If named is empty, they are all files except those that a running service seldom needs; see
+// isUnneeded.
 func ReadFiles(folder string, named []string) (files []nodes.File, err error) {
 	roots, bytes := named, 0
 	var folders []nodes.File

@@ -27,7 +27,7 @@ const (
 // Bisection looks for a commit in the repository of the working directory.
 type Bisection struct {
 	Plan
-	Good, Bad string    // as git names commits
+	Good, Bad string    // commits, in any form that git accepts
 	Step      []string  // the command that calls Step, without its arguments FOLDER SEARCH
 	Progress  io.Writer // gets a line for each trial
 
@@ -86,7 +86,7 @@ func (r Result) String() string {
 		r.Commits[0], verdict, r.Found, confirmations, r.Clean, 100*r.Chance(), advice)
 }
 
-// Run bisects in a temporary work tree, which it removes. The user's own is not changed.
+// Run bisects in a temporary work tree, which it removes. The user's work tree is not changed.
 func (b Bisection) Run(ctx context.Context) (result Result, err error) {
 	good, badGood := here.resolve(ctx, b.Good)
 	bad, badBad := here.resolve(ctx, b.Bad)

@@ -15,8 +15,8 @@ import (
 // tree is a folder in a git work tree.
 type tree string
 
-// environment returns the environment of this process without what would point git at the user's work tree or index, as
-// it does within a hook.
+// environment returns the environment of this process without the variables that would point git at the user's work
+// tree or index. git sets these variables for its hooks.
 func environment() []string {
 	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
@@ -51,7 +51,7 @@ func (t tree) resolve(ctx context.Context, name string) (string, error) {
 	return hash, nil
 }
 
-// isAncestor reports whether a commit is another one, or in its history.
+// isAncestor reports whether commit is the same as the commit named of, or is in its history.
 func (t tree) isAncestor(ctx context.Context, commit, of string) bool {
 	_, err := t.git(ctx, "merge-base", "--is-ancestor", commit, of)
 	return err == nil

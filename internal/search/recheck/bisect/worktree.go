@@ -31,7 +31,7 @@ func inWorkTree(ctx context.Context, commit string, do func(folder, prefix strin
 		return err
 	}
 	defer func() {
-		// git would delete through a mount, so it only gets to forget a checkout that is gone.
+		// git would delete files across mount points, so scratch removes the checkout, and git then only forgets it.
 		if scratch.Remove(checkout) == nil {
 			_, left := here.git(context.WithoutCancel(ctx), "worktree", "remove", "--force", checkout)
 			err = errors.Join(err, left)

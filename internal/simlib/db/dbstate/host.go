@@ -80,8 +80,8 @@ const recoveryTime = 2 * time.Minute
 // maxQueryTime is how long the statements on one connection may wait, in virtual time.
 const maxQueryTime = 5 * time.Minute
 
-// Connect also waits for a server that is starting. It calls no t.Helper: that would be one more scheduling point, and
-// failure files name a delay by the number of its point.
+// Connect opens a session with a database server, and waits if the server is still starting. It does not call t.Helper:
+// that would be one more scheduling point, and failure files name a delay by the number of its point.
 func Connect[S dbwire.Session](
 	name, address, database string, logIn func(io.ReadWriteCloser, string) (S, error),
 ) (session S, _ net.Conn, _ error) {

@@ -52,7 +52,8 @@ var nextValue = regexp.MustCompile("^nextval\\(`(.+)`\\.`(.+)`\\)$")
 
 func backquote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
-// parseMySQLCatalog reads the results of selectMySQLCatalog. Names outside the database own get a prefix.
+// parseMySQLCatalog reads the results of selectMySQLCatalog. own is the name of the service's database. Tables of other
+// databases get their database's name as a prefix.
 func parseMySQLCatalog(own string, tables, columns, foreignKeys [][]string) mysqlCatalog {
 	type columnID struct{ table, name string }
 	nameOf := func(row []string) string { return strings.TrimPrefix(row[0]+".", own+".") + row[1] }
@@ -185,7 +186,8 @@ func summaryOf(count string, hasChanged bool) equivalence.Table {
 	return t.table([][]string{{"=" + count, fmt.Sprint("=", hasChanged)}})
 }
 
-// mysqlValues puts a character before each value, which tells the text "NULL" from NULL.
+// mysqlValues returns the SQL expressions for the columns of a table. They put a character before each value, to
+// distinguish the text "NULL" from NULL.
 func mysqlValues(t relation) (values []string) {
 	for _, column := range t.columns {
 		values = append(values, "CONCAT('=', "+backquote(column.Name)+")")

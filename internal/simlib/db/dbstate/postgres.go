@@ -28,7 +28,8 @@ const spreadSequences = `SELECT setval(name, nextval(name) + sign * 1009 * n) FR
 
 const skipTransactionIDs = `DO $$BEGIN FOR i IN 1..200 LOOP PERFORM txid_current(); COMMIT; END LOOP; END$$`
 
-// selectSnapshot gives the lowest ID of an open transaction and the lowest one that has not ended, as "5:7:5".
+// selectSnapshot returns a text such as "5:7:5": the lowest ID of an open transaction, the ID after the latest
+// transaction that has ended, and the open transactions in between.
 const selectSnapshot = `SELECT txid_current_snapshot();`
 
 // selectCatalog has six results. A partitioned table is one table, and its partitions are left out. The queries have
@@ -54,8 +55,8 @@ func parseSnapshot(result dbwire.Rows) (latest int64, hasOpen bool) {
 	return number(ids[1]) - 1, ids[0] != ids[1]
 }
 
-// latestTransaction returns the ID of the latest transaction that has written. It is -1 if an earlier one was open at
-// the last read: its commit would not change that ID.
+// latestTransaction returns the ID of the latest transaction that has written. It returns -1 if an earlier transaction
+// was open at the last read, because the commit of that transaction would not change the ID.
 func (r *Reader) latestTransaction() int64 {
 	r.host.T.Helper()
 	if r.wasOpen {
@@ -176,7 +177,8 @@ func (t relation) source() string {
 	return "ONLY " + t.name
 }
 
-// selectRows puts a character before each value, which tells the text "NULL" from NULL.
+// selectRows returns the query for the rows of a table. It puts a character before each value, to distinguish the text
+// "NULL" from NULL.
 func (t relation) selectRows() string {
 	var values []string
 	for _, column := range t.columns {
@@ -185,7 +187,8 @@ func (t relation) selectRows() string {
 	return "SELECT " + strings.Join(values, ", ") + " FROM " + t.source() + " t"
 }
 
-// countRows counts all rows, and those that were written since the sequences of an earlier state, if there is one.
+// countRows returns a query that counts all rows of a table, and the rows that were written since an earlier state.
+// earlier has the sequences of that state, or is nil.
 func (t relation) countRows(earlier map[string]int64) string {
 	changed := "0"
 	if latest, ok := earlier[transactionIDs]; ok {

@@ -25,7 +25,7 @@ type dialect interface {
 	isUnchanged(r *Reader, earlier *equivalence.State) bool
 	readTables(r *Reader, state *equivalence.State)
 	catalog(r *Reader) *control.Catalog
-	// save copies the tables and sequences. If that fails, so does the function that puts them back.
+	// save copies the tables and sequences. If that fails, restore returns the error.
 	save(r *Reader) (restore func() error)
 }
 
@@ -109,7 +109,7 @@ func (r *Reader) Begin(s Service, shift bool) equivalence.State {
 	return r.before
 }
 
-// connect takes the idle session, or else a new one.
+// connect reuses the idle session, or else opens a new session.
 func (r *Reader) connect() {
 	r.host.T.Helper()
 	if idle := r.host.idle; idle != nil && idle.works() {
@@ -198,7 +198,7 @@ func (r *Reader) NoteChanges(run equivalence.Run) error {
 // Read returns the current state. It needs KeepSession.
 func (r *Reader) Read() equivalence.State { return r.read(nil) }
 
-// read returns the current state. It takes the tables from an earlier one if no transaction has written since.
+// read returns the current state. It reuses the tables of the earlier state if no transaction has written since.
 func (r *Reader) read(earlier *equivalence.State) equivalence.State {
 	r.host.T.Helper()
 	state := equivalence.State{Tables: map[string]equivalence.Table{}}

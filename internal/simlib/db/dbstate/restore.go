@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// Saved puts the tables, sequences and keys of a cluster back as they were, also those that are not compared.
+// Saved is a copy of all tables, sequences and keys of a cluster, including the data that is not compared.
 type Saved struct {
 	*Reader
 	State         equivalence.State
@@ -77,7 +77,7 @@ func (d *Saved) Restore() error {
 	return nil
 }
 
-// copies returns how the names of the temporary tables of the latest Save begin.
+// copies returns the prefix of the names of the temporary tables that the latest Save has created.
 func (r *Reader) copies() string { return fmt.Sprint("windtunnel_saved", r.saves) }
 
 // saveParts copies tables and sequences, and returns a function that restores them. It skips the large tables in
@@ -95,7 +95,8 @@ func (r *Reader) saveParts(parts []savedPart) (restore func() error) {
 	return d.restore
 }
 
-// readChecksums runs some statements first, each of which ends with a semicolon. After an error it returns nil.
+// readChecksums returns the checksums of all parts, or nil after an error. It runs the SQL in first beforehand, in
+// which each statement must end with a semicolon.
 func (d *savedParts) readChecksums(first string) (checksums [][]string) {
 	var sql strings.Builder
 	for _, p := range d.parts {

@@ -17,7 +17,7 @@ type Service struct {
 	Redis    []Server      // without replicas and Sentinels
 	StandIns []Server      // Their field Ignored has patterns for the HOST/PATH of calls.
 	Quiet    time.Duration // the quiet period that the user has set, or 0
-	// Disturbed has the nodes that may crash while requests are retried. With nil, all may.
+	// Disturbed has the nodes that may crash while requests are retried. If it is nil, all nodes may crash.
 	Disturbed []string
 }
 

@@ -15,10 +15,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlite"
 )
 
-// sqliteDialect asks the host, which has the file.
+// sqliteDialect reads and restores an SQLite database through the cluster's host, which has the database file.
 type sqliteDialect struct{}
 
-// noConn is the connection of a session that needs none.
+// noConn is a placeholder for the connection of an SQLite session, which needs no connection.
 type noConn struct{ net.Conn }
 
 func (noConn) Close() error                { return nil }

@@ -38,7 +38,7 @@ func (k AnomalyKind) Explanation() string {
 	}[k]
 }
 
-// Anomaly is an occurrence of a pattern. It rests on Access, so it is a hint.
+// Anomaly is an occurrence of a pattern. It is based on the estimates of Access, so it is only a hint.
 type Anomaly struct {
 	Kind         AnomalyKind
 	Transactions []*Transaction
@@ -79,7 +79,7 @@ func explains(found []Anomaly, t *Transaction) bool {
 	})
 }
 
-// Near returns the other transactions of the same server around one.
+// Near returns the transactions that are shortly before and after all[i], and on the same server.
 func Near(all []*Transaction, i int) []*Transaction {
 	near := slices.Clone(all[max(0, i-maxCompared):min(len(all), i+maxCompared)])
 	return slices.DeleteFunc(near, func(t *Transaction) bool { return t == all[i] || t.Server != all[i].Server })
@@ -221,7 +221,8 @@ func latestRead(t *Transaction, write *Statement, near []*Transaction) (*Transac
 	return reader, read
 }
 
-// latestReadIn returns the latest read of what a statement of t overwrites, in the first of some groups that has one.
+// latestReadIn returns the latest read of the data that write, a statement of t, overwrites. It takes the read from the
+// first group that has such a read.
 func latestReadIn(t *Transaction, write *Statement, groups ...[]*Transaction) (reader *Transaction, read *Statement) {
 	for _, candidates := range groups {
 		for _, candidate := range candidates {

@@ -40,11 +40,11 @@ type Database struct {
 	AnyPassword         bool // The simulated server checks no password.
 	StopsBySIGINT       bool // After SIGTERM, the server would wait for its clients.
 	SpeaksFirst         bool
-	NamesReplies        bool // Classify needs no request.
+	NamesReplies        bool // Classify works without the request.
 	LoginIsCommand      bool // A client may ignore a timeout of its handshake, and use the connection.
 	SlowCommits         bool // The server's program has a commit log, whose writes can be delayed.
 	InProcess           bool // whether the client runs the statements, and only announces them; see package sqlite
-	SnapshotAtFirstRead bool // REPEATABLE READ takes its snapshot at the first read, not statement.
+	SnapshotAtFirstRead bool // REPEATABLE READ takes its snapshot at the first read, not at the first statement.
 }
 
 // HasConflict reports whether a reply has a deadlock, a serialization failure or a violated constraint.
@@ -63,11 +63,12 @@ type Deferred struct {
 type Protocol interface {
 	// LoginOf returns the login of a URL, with defaults.
 	LoginOf(u *url.URL) (Login, error)
-	// Environ replaces the variables by which clients find a server with those for a port of localhost.
+	// Environ replaces the environment variables by which clients find a server, so that they point to a port of
+	// localhost.
 	Environ(env []string, port int, logins []Login) []string
 	// NewDecoder returns nil if the traffic cannot be read. The greeting is what the server has sent first.
 	NewDecoder(c Connection, greeting []byte) Decoder
-	// Classify returns the class of a reply, and a name that similar ones share, such as "COMMIT".
+	// Classify returns the class of a reply, and a name that similar replies share, such as "COMMIT".
 	Classify(request, reply []byte) (class ReplyClass, name string)
 	// Shape returns a text that the requests for one statement share, whatever its values, or nothing.
 	Shape(request []byte) string
@@ -81,7 +82,8 @@ type Protocol interface {
 // A Tracker takes the traffic of a connection, and returns the request to pass to Classify and Shape.
 type Tracker func(data []byte, isRequest bool) (request []byte)
 
-// Opaque is the Protocol of a program that is no known database. Others embed it for the methods that they do not need.
+// Opaque is the Protocol of a program that is not a known database. Other protocols embed it for the methods that they
+// do not need.
 var Opaque Protocol = opaque{}
 
 type opaque struct{}

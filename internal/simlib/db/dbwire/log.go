@@ -9,13 +9,13 @@ import (
 // ProbeColumn names a column of each query by which windtunnel itself waits for a server. Reports leave these out.
 const ProbeColumn = "windtunnel_probe"
 
-// FileLock is the text of a statement by which windtunnel takes the lock of SQLite for a write.
+// FileLock is the text of the pseudo-statement by which windtunnel takes SQLite's lock for a write.
 const FileLock = "(SQLite locks the file for the next statement)"
 
 // Statement is an SQL statement or a Redis command, with its result.
 type Statement struct {
 	Text   string // on one line, with the values of its parameters
-	Result string // the first rows, the number of changed ones, or the error
+	Result string // the first rows, the number of changed rows, or the error
 	Failed bool
 	Cause  Cause
 	// At is when the statement has reached the server, and Done when the server has replied; 0: never. Computing takes
@@ -37,7 +37,7 @@ func (s *Statement) Waited() time.Duration { return max(s.Done-s.At-s.Transit, 0
 // MaxRows is the number of rows of a result that are shown.
 const MaxRows = 3
 
-// DescribeRows returns the result of a statement that has returned rows, given the first ones.
+// DescribeRows returns the result of a statement that has returned rows, given its first rows.
 func (s *Statement) DescribeRows(first []string) string {
 	if s.Rows > len(first) {
 		return fmt.Sprintf("%d rows: %s ...", s.Rows, strings.Join(first, " "))
@@ -61,7 +61,8 @@ const (
 // The default isolation levels of PostgreSQL and of MySQL.
 const ReadCommitted, RepeatableRead = "read committed", "repeatable read"
 
-// Transaction is the statements from BEGIN to COMMIT or from MULTI to EXEC, or one outside of these.
+// Transaction is the statements from BEGIN to COMMIT or from MULTI to EXEC, or a single statement outside of such a
+// block.
 type Transaction struct {
 	Database       *Database
 	Server, Client string // names of nodes
@@ -145,7 +146,7 @@ type Connection struct {
 	conn         uint64
 	client       string
 	DatabaseName string
-	Isolation    string       // the level of the transactions that set none
+	Isolation    string       // the level of the transactions that do not set their own
 	Open         *Transaction // the open transaction; if nil, the next statement begins a new one
 	// InBlock says that Open began with BEGIN. Only SQLite sets it, because there a cursor also keeps a transaction
 	// open.

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// Setup follows the requests of a connection, to tell those that prepare a server from the work of a test. Preparing is
-// logging in, probing, changing the schema, and what migration tools do around that.
+// Setup follows the requests of a connection, to distinguish the requests that prepare a server from the work of a
+// test. Preparing is logging in, probing, changing the schema, and what migration tools do around that.
 type Setup struct {
 	changesSchema bool // The open transaction has changed the schema, so all of it is a migration.
 	InBlock       bool // The client has sent BEGIN, and takes its transaction to be open.

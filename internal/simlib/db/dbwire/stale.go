@@ -2,11 +2,11 @@ package dbwire
 
 import "slices"
 
-// This file finds writes that rest on a read which another client has outdated. The read may be in the transaction of
-// the write, in its statement, or in an earlier transaction of its goroutine. A client that is not written in Go has no
-// goroutines, so there its connections and repeated statements must tell the senders apart.
+// This file finds writes that depend on a stale read, whose data another client has changed since. The read may be in
+// the transaction of the write, in its statement, or in an earlier transaction of its goroutine. A client that is not
+// written in Go has no goroutines, so its senders are told apart by their connections and by repeated statements.
 
-// maxEarlier is the number of earlier transactions of a goroutine on whose reads a write may rest.
+// maxEarlier is the number of earlier transactions of a goroutine on whose reads a write may depend.
 const maxEarlier = 8
 
 // linkGoroutines links each transaction to the previous transaction of its goroutine on the same server. If goroutines
@@ -33,7 +33,7 @@ func (t *Transaction) sameSender(other *Transaction) bool {
 	return t.sameGoroutine(other) || t.Goroutine == 0 && t.Conn == other.Conn
 }
 
-// recent returns the transaction and some earlier ones of its goroutine, the latest first.
+// recent returns t and up to the given number of earlier transactions of its goroutine, the latest first.
 func (t *Transaction) recent(earlier int) (all []*Transaction) {
 	for ; t != nil && len(all) <= earlier; t = t.previous {
 		all = append(all, t)
@@ -54,7 +54,7 @@ func (s *Statement) reads() Access {
 }
 
 // dependsOn reports whether a write changes what a statement reads. A DELETE, and a locking read that finds nothing,
-// look for their rows without locking those that are inserted later.
+// also count as reads, because they cannot lock the rows that are inserted later.
 func (s *Statement) dependsOn(write *Statement) bool {
 	looksIn := s.deletes && overlap(s.Written, write.Written) ||
 		s.Locks && s.Rows == 0 && overlap(s.Read, write.Written)
@@ -62,11 +62,12 @@ func (s *Statement) dependsOn(write *Statement) bool {
 	return write.Rows > 0 && (looksFor || s.reads().Conflicts(write.Access))
 }
 
-// missedBy returns the transactions in which the sender of t has read data that t's writes may rest on, and has not
-// seen the change that writer commits. It is nil if there is none. A read that was repeated later does not count.
+// missedBy returns the transactions in which the sender of t has read data that t's writes may depend on, and has not
+// seen the change that writer commits. It returns nil if there is no such transaction. A read that was repeated later
+// does not count.
 //
 // If goroutines are unknown, a read on another connection counts if it was sent twice: only one copy can come from
-// writer's sender. It is not known which, so the result has both.
+// writer's sender. It is not known which copy, so the result has both.
 func missedBy(t, writer *Transaction) []*Transaction {
 	if !writer.Committed || t.sameSender(writer) {
 		return nil
@@ -160,8 +161,8 @@ func missingRow(t *Transaction, near []*Transaction) Anomaly {
 	return violation(t, near, CheckThenAct, fails, deletes)
 }
 
-// violation looks for a statement that fails, and for a change that causes this, and which a read of its sender has
-// missed.
+// violation looks for a statement that fails because of another transaction's change, which an earlier read by the
+// statement's sender has missed.
 func violation(
 	t *Transaction, near []*Transaction, kind AnomalyKind, fails func(*Statement) bool,
 	causes func(s, failed *Statement) bool,

@@ -9,7 +9,7 @@ import (
 // Finding is the kind of a Verdict.
 type Finding int
 
-// The findings. Those from NoEffect on are no faults of the service: they say why nothing could be checked.
+// The findings. NoEffect and all later findings are not bugs of the service: they say why nothing could be checked.
 const (
 	Equivalent  Finding = iota
 	NoOrder             // No serial order has these tables and responses.
@@ -30,8 +30,8 @@ type Verdict struct {
 	Finding Finding
 	// Request is the index of the request that a ServerError, NoRecovery or NeverWorks is about.
 	Request int
-	// Mismatches has the orders that were tried for NoOrder, the closest first. For UnequalStarts and Unstable, it has
-	// the one that shows this.
+	// Mismatches has, for NoOrder, the orders that were tried, the closest first. For UnequalStarts and Unstable, it
+	// has the single order that shows the problem.
 	Mismatches []Mismatch
 	Responses  []Response // Responses come from a serial run, for NoEffect and NeverWorks.
 	// SerialResponses has the responses of each order that was tried, for NoOrder.
@@ -144,20 +144,22 @@ func (c *Check) Concurrent(run Run, ended []int) (Verdict, error) {
 	return v, c.err
 }
 
-// Retried judges a run in which the requests were sent one by one under faults, and repeated while they failed. It has
-// the last response to each. Only the tables are compared: a repetition may get another response, or be declined.
+// Retried judges a run in which the requests were sent one by one under faults, and repeated while they failed. The run
+// has the last response to each request. Only the tables are compared: a repetition may get another response, or be
+// declined.
 func (c *Check) Retried(run Run) (Verdict, error) {
 	order, responses := make([]int, len(run.Responses)), run.Responses
 	for i := range order {
 		order[i] = i
 	}
 	run.Responses = make([]Response, len(order))
-	// Usually a number that grows in a slowed serial run is taken for a duration, and may differ. Not here: a slow
-	// network also makes a service retry, so a double charge would grow, too, and be excused as a count of seconds.
+	// Usually, a number that grows in a slowed serial run is taken for a duration, and may differ. That tolerance is
+	// turned off here: a slow network also makes a service retry, so the amount of a double charge would grow, too, and
+	// be mistaken for a number of seconds.
 	run.Busy = Period{}
 	serial := c.serial(order).run.Responses
 	for i, response := range serial {
-		// A request that works alone may be refused because of an earlier one, as a second withdrawal is.
+		// A request that works alone may be refused because of an earlier request, as a second withdrawal is.
 		if response.uncertain() || response.Outcome != Responded && c.outcome([]int{i}, i) != Responded {
 			return Verdict{Finding: NeverWorks, Request: i, Responses: serial}, c.err
 		}

@@ -15,7 +15,7 @@ const (
 	OtherValue DifferenceKind = iota // A cell or a response has another value.
 	// OtherReference means that a cell has a fresh value that belongs elsewhere, such as the ID of another row.
 	OtherReference
-	OldValue   // A cell has a value from before the requests where the reference has a new one.
+	OldValue   // A cell has a value from before the requests where the reference has a new value.
 	ExtraRow   // Only the run has the row, which is in Actual.
 	MissingRow // Only the reference has the row, which is in Expected.
 )
@@ -112,8 +112,8 @@ func (s *section) sharesKeyWith(row *node) func(*node) bool {
 	}
 }
 
-// counterpart returns the index of the row that is another version of an expected one, or -1. If the table has the
-// right number of rows, the most similar one is taken for it.
+// counterpart returns the index of the actual row that is another version of an expected row, or -1. If the table has
+// the right number of rows, it takes the most similar row.
 func (s *section) counterpart(row *node, actual []*node, rightSize bool) int {
 	if same := slices.IndexFunc(actual, s.sharesKeyWith(row)); same >= 0 {
 		return same
@@ -182,8 +182,8 @@ func (m *matcher) describeNode(expected, actual *node, path string) (differences
 	return []Difference{{Kind: kind, Column: path, Actual: actual.text, Expected: expected.text}}
 }
 
-// Describe returns the difference as a sentence. how says how the run came about, such as "concurrently", and
-// otherwise says the same of the reference.
+// Describe returns the difference as a sentence. how says how the run's requests were sent, such as "concurrently". The
+// argument otherwise says how the reference's requests were sent.
 func (d Difference) Describe(how, otherwise string) string {
 	const width = 120
 	subject := "table " + d.Table

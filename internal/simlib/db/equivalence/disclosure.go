@@ -19,7 +19,8 @@ type Client struct {
 	LogsIn         bool     // The judged requests are named like requests whose purpose is a credential.
 }
 
-// sentPlace stands for a value that the client has sent, and that the service does not store in plain text.
+// sentPlace is the source that is reported for a secret that the client has sent, and that the service does not store
+// in plain text.
 const sentPlace = "an earlier request"
 
 var credentialColumn = regexp.MustCompile(

@@ -74,8 +74,8 @@ func (r *Reference) mayCountSeconds(run Run) bool {
 	})
 }
 
-// matchesWithSeconds tries to explain a run by stored durations. If requests time out in the Slow repetition, it
-// tries one that is less slow.
+// matchesWithSeconds tries to explain a run by stored durations. If requests time out in the Slow repetition, it tries
+// a LessSlow repetition.
 func (c *Check) matchesWithSeconds(run Run, s *serialOrder) bool {
 	if s.slowed || run.Busy == (Period{}) || !s.mayCountSeconds(run) {
 		return false

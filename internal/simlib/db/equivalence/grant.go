@@ -16,8 +16,8 @@ type credential struct {
 	value  string
 }
 
-// GrantedTwice returns the source of a credential if more requests of a run succeed and get one of their own than in
-// any serial order. It is empty otherwise. It calls newClient only if several responses have credentials.
+// GrantedTwice returns the source of a credential if, in a run, more requests succeed and get a distinct credential
+// than in any serial order. Otherwise it returns "". It calls newClient only if several responses have credentials.
 func (c *Check) GrantedTwice(run Run, newClient func() Client) (source string, _ error) {
 	g := grantCounter{finder: newCredentialFinder(), Client: Client{LogsIn: true}}
 	if count, _ := g.count(run); count < 2 {
@@ -88,7 +88,8 @@ func (g *grantCounter) ignore(r Response) {
 	}
 }
 
-// count returns the number of successful responses with a credential of their own, and the source of the last one.
+// count returns the number of successful responses with a distinct credential, and the source of the last such
+// credential.
 func (g *grantCounter) count(run Run) (count int, source string) {
 	var texts []string
 	for _, r := range run.Responses {
@@ -113,8 +114,9 @@ func (g *grantCounter) count(run Run) (count int, source string) {
 	return count, source
 }
 
-// countSerial is count for a serial run. Its credentials need not differ, because a service may sign the present
-// second. A value from the source that the judged run has had may even lack the look of a token.
+// countSerial is like count, for a serial run. The credentials of that run may be equal, because a token may be just a
+// signature of the current second. source is where the judged run had its credential. A value from that source counts
+// even if it does not look like a token.
 func (g *grantCounter) countSerial(run Run, source string) (count int) {
 	const minLength = len("deleted") + 1 // PHP removes a cookie with that value.
 	grants := func(c credential) bool {
@@ -148,7 +150,7 @@ func newCredentialFinder() credentialFinder {
 }
 
 // find returns the credentials in a response. For a login, these also include any other cookie, and a body of one word.
-// A page of HTML has none: its tokens are those of its forms.
+// An HTML body is not searched, because its tokens belong to its forms.
 func (f credentialFinder) find(r Response, isLogin bool) (found []credential) {
 	add := func(kind, name, value string, isNamed bool) {
 		value = strings.TrimPrefix(value, "Bearer ")

@@ -131,7 +131,8 @@ func (l *learner) learnID(p *pattern, text string) bool {
 	return true
 }
 
-// learnNumber marks a number if both runs have drawn it from one sequence, or if it has moved by the shift of one.
+// learnNumber marks a number if both runs have drawn it from the same sequence, or if it has moved by as much as a
+// sequence was shifted.
 func (l *learner) learnNumber(p *pattern, other string) bool {
 	a, errA := strconv.ParseInt(p.text, 10, 64)
 	b, errB := strconv.ParseInt(other, 10, 64)

@@ -204,7 +204,7 @@ func (m *matcher) matchDerived(p *pattern, text string) bool {
 		m.bind(name{space, p.text}, name{space, text})
 }
 
-// isBack reports whether the other run has a value from before the requests where the reference has a new one.
+// isBack reports whether the other run has a value from before the requests where the reference has a new value.
 func (m *matcher) isBack(own, other string) bool {
 	return m.phase == after && m.oldWords(m.other)[other] && !m.oldWords(m.reference.run)[own]
 }

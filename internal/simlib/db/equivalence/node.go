@@ -22,7 +22,8 @@ const (
 	bag  // children compared in any order
 )
 
-// A node is a row, a response, or a part of one. JSON is taken apart, so that a fresh field does not hide the others.
+// A node is a row, a response, or a part of either. JSON is taken apart, so that a field with a fresh value (a
+// generated ID, token or time) does not hide differences in other fields.
 type node struct {
 	shape    shape
 	name     string // name is the name of the column or field, or the index in an array.
@@ -178,8 +179,8 @@ func (n *node) similarity(other *node) (score int) {
 // maxCandidates bounds the partners that align tries for a node. Longer lists are nearly always in the same order.
 const maxCandidates = 64
 
-// closestFirst returns the indexes of a reference's nodes, those with the most similar partner first. Otherwise a node
-// could take the partner that fits a later one better.
+// closestFirst returns the indexes of a reference's nodes, beginning with the nodes that have the most similar partner.
+// Otherwise a node could take the partner that fits a later node better.
 func closestFirst(reference, others []*node) []int {
 	indexes, scores := make([]int, len(reference)), make([]int, len(reference))
 	for i, n := range reference {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Permutations returns all orders of some requests, the given one first.
+// Permutations returns all orders of some requests, beginning with the given order.
 func Permutations(order []int) (all [][]int) {
 	if len(order) <= 1 {
 		return [][]int{order}
@@ -19,8 +19,8 @@ func Permutations(order []int) (all [][]int) {
 	return all
 }
 
-// WithoutFailed returns the orders with and without each of the requests that have failed. Those without come first:
-// most requests that fail have no effect.
+// WithoutFailed returns the orders with and without each of the requests that have failed. The orders without them come
+// first, because most requests that fail have no effect.
 func WithoutFailed(orders [][]int, failed func(request int) bool) [][]int {
 	for _, request := range orders[0] {
 		if !failed(request) {

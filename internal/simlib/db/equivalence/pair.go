@@ -14,10 +14,10 @@ const (
 	maxUnpaired = 10
 )
 
-// A pairing assigns the actual rows of a section to the expected ones.
+// A pairing assigns the actual rows of a section to the expected rows.
 type pairing struct {
 	*section
-	partner  []int // partner has the index of the actual row for each expected one, or -1.
+	partner  []int // partner has the index of the actual row for each expected row, or -1.
 	owner    []int // owner is the inverse of partner.
 	complete bool  // complete says that every expected row was tried.
 }
@@ -68,7 +68,7 @@ func (m *matcher) pairLoosely(s *section) *pairing {
 	return p
 }
 
-// augment finds a partner for an expected row, if necessary by giving another row a new one.
+// augment finds a partner for an expected row, if necessary by giving another row a new partner.
 func (m *matcher) augment(p *pairing, expected int, visited map[int]bool) bool {
 	for _, free := range []bool{true, false} {
 		for offset := range p.actual {
@@ -126,8 +126,8 @@ func (m *matcher) pairNext(s slot, offset int) int {
 	return -1
 }
 
-// orderSlots returns the slots in an order in which a wrong partner is noticed soon. Rows that look like no other come
-// first, and each row is followed by those that share a fresh value with it. Rows with bags come last.
+// orderSlots returns the slots in an order in which a wrong partner is noticed soon. Unique rows come first, and each
+// row is followed by the rows that share a fresh value with it. Rows with unordered lists (bags) come last.
 func orderSlots(slots []slot) (ordered []slot) {
 	profiles, alike, users := make([]profile, len(slots)), map[string]int{}, map[name][]int{}
 	var starts, last []int

@@ -33,7 +33,7 @@ type pattern struct {
 	reserved []int64
 }
 
-// divide gives the pattern computed parts.
+// divide splits the pattern into parts with the given texts. Each part begins with the origin computed.
 func (p *pattern) divide(o origin, texts []string) {
 	p.origin, p.parts = o, nil
 	for _, text := range texts {
@@ -41,7 +41,7 @@ func (p *pattern) divide(o origin, texts []string) {
 	}
 }
 
-// split cuts a text as the pattern is cut. It is not ok if that gives another number of parts.
+// split cuts a text as the pattern is cut. ok is false if that gives a different number of parts.
 func (p *pattern) split(text string) (parts []string, ok bool) {
 	switch p.origin {
 	case words:

@@ -105,8 +105,8 @@ func (c *Check) randomFields() map[field]bool {
 	return fields
 }
 
-// markRandom marks all values of some fields as random, also those that were equal in each repetition by chance. It
-// reports whether that has changed any.
+// markRandom marks all values of some fields as random, even values that were equal in each repetition by chance. It
+// reports whether it has marked any new value.
 func (r *Reference) markRandom(fields map[field]bool) (changed bool) {
 	r.visitFields(func(f field, p *pattern) {
 		if fields[f] && p.origin == computed {

@@ -9,7 +9,8 @@ import (
 // A service may pick the row that it changes at random, as a sharded counter does. No pairing of rows can tell whether
 // such a table is right, so a difference in it is no finding.
 
-// learnRandomRows notes the tables in which the reference and a repetition each change a row that the other leaves.
+// learnRandomRows notes the tables in which the reference and a repetition each change a row that the other run leaves
+// unchanged.
 func (r *Reference) learnRandomRows(repeated *Run) {
 	for _, table := range storedTables(r.run.Before) {
 		if !r.run.changes(table) || !repeated.changes(table) {

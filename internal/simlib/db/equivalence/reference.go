@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Reference is a serial run, with what its repetitions have shown about its fresh values.
+// Reference is a serial run, with what its repetitions have shown about its fresh values: the IDs, random tokens and
+// times that differ from run to run.
 type Reference struct {
 	run   *Run
 	nodes map[rowID]*node // nodes has the rows and responses that were needed so far.
@@ -56,8 +57,8 @@ func (r *Run) state(p phase) State {
 	return r.After
 }
 
-// sections returns what has to be compared with another run in one phase. It leaves out the rows that both runs have
-// had all along.
+// sections returns what has to be compared with another run in one phase. It leaves out the rows that are equal in both
+// runs, and that neither run has changed.
 func (r *Reference) sections(p phase, other *Run) (all []*section) {
 	for _, name := range tableNames(r.run.state(p), other.state(p)) {
 		own, others := r.run.state(p).Tables[name], other.state(p).Tables[name]
@@ -129,7 +130,7 @@ func (r *Reference) row(id rowID) *node {
 	return r.nodes[id]
 }
 
-// Repetition says how a serial run differs from the first one of its order.
+// Repetition says how a serial run differs from the first run of its order.
 type Repetition int
 
 // The repetitions. Each has other random numbers than the first run, and Shifted and Plain begin later.

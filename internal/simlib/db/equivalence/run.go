@@ -30,10 +30,12 @@ type State struct {
 	Sequences map[string]int64 // Sequences has the latest value that was drawn from each sequence.
 }
 
-// Recycled ends the name of a sequence that may hand out the value of a deleted row again, as the rowids of SQLite do.
+// Recycled is the suffix of the name of a sequence that may hand out the value of a deleted row again, as the rowids of
+// SQLite do.
 const Recycled = " (rowid)"
 
-// ReadsTable has the responses to requests that only read, and that were sent when the other tables had been read.
+// ReadsTable is the name of a pseudo-table with the responses to read-only requests, which are sent after the real
+// tables have been read.
 const ReadsTable = "(later reads)"
 
 // Table is a table of PostgreSQL or MySQL, or the keys of a Redis server. The order of its rows does not matter.
@@ -119,7 +121,7 @@ func (r Response) comparable() bool { return r.Outcome == Responded || r.Outcome
 func (r Response) uncertain() bool { return r.Outcome == Errored || r.Outcome == Unknown }
 
 // Throttled reports whether the response comes from a rate limiter, or a limit on concurrent requests. A conflict,
-// which has the status 409, is not: the service has seen both requests.
+// which has the status 409, does not count, because the service has seen both requests.
 func (r Response) Throttled() bool {
 	return r.Status == http.StatusTooManyRequests && r.Outcome == Declined ||
 		r.Status == http.StatusServiceUnavailable && r.Outcome == Errored
@@ -282,7 +284,7 @@ func Changed(earlier, later State) (names []string) {
 	return names
 }
 
-// withoutTimes returns the rows other than the common ones, with their times removed.
+// withoutTimes returns the rows that are not counted in common, with their times removed.
 func withoutTimes(rows []Row, common counts, now time.Time) (masked []Row) {
 	for _, i := range common.remainder(rows) {
 		values := slices.Clone(rows[i].Values)

@@ -2,8 +2,8 @@ package equivalence
 
 import "slices"
 
-// Two edits of one version may both succeed, and leave the data of the serial order that accepts the last one. Only
-// their responses then show that the first edit is lost.
+// Two concurrent edits of the same version of a record may both succeed, and leave the same data as a serial order that
+// accepts one edit and refuses the other. Only their responses then show that an edit is lost.
 
 // ExceedsSuccesses reports whether more different requests succeed in a run than in any serial order. contents has a
 // text for each request. Requests with equal texts count once, because copies of an idempotent request may all succeed.
@@ -40,8 +40,8 @@ func (r Run) orders() [][]int {
 	return Permutations(order)
 }
 
-// mayRefuseByChance reports whether a serial run does not show how many requests may succeed. A limit in time may
-// rightly admit requests that are further apart.
+// mayRefuseByChance reports whether a serial run does not show how many requests may succeed. For example, a rate limit
+// may rightly admit requests that are further apart.
 func (r Run) mayRefuseByChance() bool {
 	return slices.ContainsFunc(r.Responses, func(r Response) bool { return r.uncertain() || r.Throttled() })
 }

@@ -54,7 +54,8 @@ func parseUnixTime(word string, now time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// resolution returns the largest unit of which a duration is a multiple. A millisecond stands for all smaller ones.
+// resolution returns the largest unit of which a duration is a multiple. All units below a millisecond count as a
+// millisecond.
 func resolution(d time.Duration) time.Duration {
 	for _, unit := range []time.Duration{day, time.Hour, time.Minute, time.Second} {
 		if d%unit == 0 {

@@ -10,7 +10,7 @@ import (
 // extension of ten seconds. This file narrows the tolerance to the time that the requests took. A column keeps the wide
 // tolerance only if serial runs show that it needs it: chance or background work sets its times.
 
-// A Tolerance says how far apart two times were allowed to be. The zero value means that none was needed.
+// A Tolerance says how far apart two times were allowed to be. The zero value means that no tolerance was needed.
 type Tolerance int
 
 // The tolerances.
@@ -38,8 +38,9 @@ func (r reading) isNow(unit time.Duration) bool {
 	return !r.time.Before(busy.From.Truncate(unit)) && !r.time.After(busy.To)
 }
 
-// gapOf returns by how much two times fail to have the same offset from a reading of the clock: either from one during
-// the requests, or from one before them. The preparation of both runs takes the same course, except for delays.
+// gapOf returns by how much two times differ in their offsets from the clocks of their runs. The offset is measured
+// either from a moment during the requests, or from a moment of the preparation before them. The preparation of both
+// runs takes the same course, except for delays.
 func gapOf(a, b reading, unit time.Duration) time.Duration {
 	apart := a.time.Sub(b.time)
 	outside := func(x, y time.Duration) time.Duration { return max(min(x, y)-apart, apart-max(x, y), 0) }

@@ -73,7 +73,7 @@ func sameLayout(a, b []string) bool {
 	return true
 }
 
-// commonEnds returns the words with which two texts begin, and those with which they end.
+// commonEnds returns the words with which both texts begin, and the words with which both end.
 func commonEnds(a, b []string) (prefix, suffix string) {
 	head, tail, most := 0, 0, min(len(a), len(b))
 	for head < most && a[head] == b[head] {

@@ -24,7 +24,8 @@ type flywayFiles struct {
 }
 
 // flywayOrder returns the files that "flyway migrate" runs on an empty database, in its order: the latest baseline, the
-// later versions, and the repeatable migrations, with the callbacks around them. Other sets of files stay as they are.
+// later versions, and the repeatable migrations, with the callbacks around them. If the files are not named for Flyway,
+// it returns paths unchanged.
 func flywayOrder(paths []string) []string {
 	f := classifyFlyway(paths)
 	if len(f.versioned)+len(f.baselines) == 0 {

@@ -22,7 +22,7 @@ import (
 
 // Migration is SQL that runs before a snapshot is taken.
 type Migration struct {
-	Name    string // Name is for errors.
+	Name    string // Name identifies the migration in error messages.
 	Queries []dbwire.Query
 }
 
@@ -47,8 +47,9 @@ func Run(session dbwire.Session, all []Migration, first ...dbwire.Query) error {
 // Reader turns files and texts into migrations.
 type Reader struct {
 	Folder string // Folder is where relative patterns start.
-	// SecondModel selects the snapshots with which failures of the second model were recorded: the files are sorted by
-	// their names, and each is one query that ends at its first down section.
+	// SecondModel reads migrations in the way that stored failures of the second version of the simulated machine need
+	// (see overlay.Run.SecondModel): the files are sorted by their names, and each file is one query that ends at its
+	// first down section.
 	SecondModel bool
 	Split       func(script string) ([]dbwire.Query, error) // such as ForPostgres
 }
@@ -115,7 +116,8 @@ func (r Reader) files(pattern string) ([]Migration, error) {
 
 func (r Reader) find(pattern string) ([]string, error) {
 	if !filepath.IsAbs(pattern) {
-		literal := strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", "[?]", "[", "[[]") // Windows has no escapes.
+		// Filepath.Glob has no backslash escapes on Windows.
+		literal := strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", "[?]", "[", "[[]")
 		pattern = filepath.Join(literal.Replace(filepath.ToSlash(r.Folder)), pattern)
 	}
 	paths, err := filepath.Glob(pattern)

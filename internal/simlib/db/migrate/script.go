@@ -32,7 +32,7 @@ type section struct {
 	isBlock bool // between StatementBegin and StatementEnd
 }
 
-// upSections returns the parts of a script without those that undo it.
+// upSections returns the sections of a script that apply the migration, without the down sections that undo it.
 func upSections(script string) (all []section) {
 	open, start, offset, number := &section{line: 1}, 0, 0, 0
 	end := func(next *section, at int) {
@@ -59,7 +59,7 @@ func upSections(script string) (all []section) {
 	return all
 }
 
-// ForPostgres returns what the tool for which a script is written sends to the server.
+// ForPostgres splits a script into the queries that its migration tool would send to PostgreSQL.
 func ForPostgres(script string) (all []dbwire.Query, err error) {
 	splits, atomic := splittingTool.MatchString(script), !noTransaction.MatchString(script)
 	for _, s := range upSections(script) {
@@ -89,8 +89,8 @@ func ForPostgres(script string) (all []dbwire.Query, err error) {
 	return all, nil
 }
 
-// ForMySQL is ForPostgres for MySQL. Only goose and sql-migrate open a transaction, which the first statement that
-// changes the schema commits.
+// ForMySQL is like ForPostgres, for MySQL. Only goose and sql-migrate open a transaction. MySQL commits that
+// transaction implicitly at the first statement that changes the schema.
 func ForMySQL(script string) (all []dbwire.Query, _ error) {
 	for _, s := range upSections(script) {
 		all = append(all, mysql.SplitScript(s.text, s.line)...)

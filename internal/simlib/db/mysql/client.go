@@ -24,10 +24,10 @@ func (s *Session) Close() error {
 // InTransaction reports whether a transaction is open.
 func (s *Session) InTransaction() bool { return s.status&statusInTransaction != 0 }
 
-// Query runs one or more statements, and returns the result of each that has rows.
+// Query runs one or more statements, and returns the result of each statement that has rows.
 func (s *Session) Query(sql string) ([]dbwire.Rows, error) { return s.Run(dbwire.Query{SQL: sql}) }
 
-// Run is Query for a part of a script.
+// Run is like Query, for a part of a script.
 func (s *Session) Run(q dbwire.Query) (results []dbwire.Rows, err error) {
 	if _, err := s.conn.Write(appendPackets(nil, 0, append([]byte{comQuery}, q.SQL...))); err != nil {
 		return nil, err

@@ -155,7 +155,7 @@ func (d *decoder) begin(c *command) (hasReply bool) {
 		c.next = d.skipRows
 	case comChangeUser, comResetSession:
 		c.next = d.takeLogin
-	case comBinlogDump, comBinlogDumpGTID: // The events of a replica are no statements.
+	case comBinlogDump, comBinlogDumpGTID: // The binlog events that a replica receives are not statements.
 		d.stage = unreadable
 	case comQuit:
 	default:
@@ -219,7 +219,7 @@ func (d *decoder) skipRows(body payload, _ time.Duration) {
 	}
 }
 
-// takeLogin waits for the end of an authentication, after which the session is like a new one.
+// takeLogin waits for the end of an authentication, which resets the session.
 func (d *decoder) takeLogin(body payload, _ time.Duration) {
 	if body.begins(headOK) {
 		d.Open, d.inTransaction, d.Isolation, d.nextIsolation = nil, false, d.Log.Isolation, ""
@@ -250,8 +250,8 @@ func (d *decoder) takePrepared(body payload, _ time.Duration) {
 	list(parameters, new([]mysqlType), func() { list(columns, &p.columns, d.endCommand) })
 }
 
-// expectColumns reads a number of definitions, and the EOF packet that follows them unless it is deprecated. Then it
-// calls a function with that packet's content.
+// expectColumns reads a number of column definitions, and the EOF packet that follows them unless the connection has
+// the capability CLIENT_DEPRECATE_EOF. Then it calls a function with that packet's content.
 func (d *decoder) expectColumns(
 	c *command, count int, types *[]mysqlType, then func(outcome, time.Duration),
 ) {

@@ -21,10 +21,10 @@ import (
 // test may change root as it likes.
 const User = "windtunnel"
 
-// Login is an account, and the database that its session begins in. That may be empty.
+// Login is an account, and the database that its session begins in. The database may be empty.
 type Login dbwire.Login
 
-// The plugins by which MariaDB and MySQL check a password, unless an account has another.
+// The default authentication plugins of MariaDB and MySQL.
 const (
 	nativePlugin  = "mysql_native_password"
 	cachingPlugin = "caching_sha2_password"
@@ -99,7 +99,7 @@ func (l Login) request(salt []byte) ([]byte, error) {
 		[]byte(l.Database+"\x00"+nativePlugin+"\x00")), err
 }
 
-// proof returns what shows to a plugin that the client knows the password.
+// proof returns the authentication response with which the client shows a plugin that it knows the password.
 func (l Login) proof(plugin string, salt []byte) ([]byte, error) {
 	var hashed, mask []byte
 	switch {
@@ -121,8 +121,8 @@ func (l Login) proof(plugin string, salt []byte) ([]byte, error) {
 	return hashed, nil
 }
 
-// encrypted returns the password for the server's public key. The padding is fixed, so that runs repeat: nothing but a
-// simulated server ever gets it.
+// encrypted returns the password encrypted with the server's public key. The padding is fixed, so that runs are
+// deterministic. That is safe because only a simulated server receives it.
 func (l Login) encrypted(keyText, salt []byte) ([]byte, error) {
 	block, _ := pem.Decode(keyText)
 	if block == nil || len(salt) == 0 {

@@ -49,7 +49,7 @@ func (protocol) LoginOf(u *url.URL) (login dbwire.Login, _ error) {
 
 var clientVariable = regexp.MustCompile(`^MYSQL_(HOST|TCP_PORT|UNIX_PORT|PWD)=`)
 
-// Environ avoids the name localhost, for which the client mysql would look for a Unix socket.
+// Environ avoids the name localhost, for which the command-line client mysql would look for a Unix socket.
 func (protocol) Environ(env []string, port int, _ []dbwire.Login) []string {
 	env = slices.DeleteFunc(env, clientVariable.MatchString)
 	return append(env, "MYSQL_HOST=127.0.0.1", fmt.Sprint("MYSQL_TCP_PORT=", port))

@@ -184,7 +184,7 @@ func TestAccessOfMySQLStatements(t *testing.T) {
 }
 
 // At REPEATABLE READ, a read that follows the other commit still has the old value. The write then changes nothing.
-func TestALostUpdateRestsOnTheSnapshotOfMySQL(t *testing.T) {
+func TestALostUpdateIsFoundWithTheSnapshotOfMySQL(t *testing.T) {
 	for level, want := range map[string]int{dbwire.RepeatableRead: 1, dbwire.ReadCommitted: 0} {
 		log, at := dbwire.Log{Database: Database, Isolation: level}, time.Duration(0)
 		for conn := range uint64(2) {
@@ -209,7 +209,7 @@ func TestALostUpdateRestsOnTheSnapshotOfMySQL(t *testing.T) {
 	}
 }
 
-func TestAMigrationIsNoWorkForMySQL(t *testing.T) {
+func TestAMySQLMigrationDoesNotEndTheSetup(t *testing.T) {
 	setup := dbwire.Setup{}
 	ends := func(sql string) bool { return Database.EndsSetup(&setup, []byte(packets(0, "\x03"+sql)), false) }
 	for sql := range strings.SplitSeq("SELECT @@version|SELECT version FROM `schema_migrations`|START TRANSACTION|"+

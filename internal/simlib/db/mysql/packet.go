@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// The capabilities of MySQL's protocol that matter here. A connection has those that both sides announce.
+// The capability flags of MySQL's protocol that matter here. A connection has the flags that both sides announce.
 const (
 	capLongPassword    = 1 << 0 // MariaDB and its clients omit this flag, and then announce more capabilities.
 	capDatabase        = 1 << 3
@@ -71,7 +71,7 @@ const (
 	maxPayload = 1<<24 - 1 // A payload of this length continues in the next packet.
 )
 
-// cutPacket removes the first message from a stream, and joins its packets. It is not ok if that is not whole yet.
+// cutPacket removes the first message from a stream, and joins its packets. ok is false if the message is incomplete.
 func cutPacket(stream *[]byte) (sequence byte, body payload, ok bool) {
 	var parts [][]byte
 	for rest := *stream; len(rest) >= packetHead; {
@@ -105,7 +105,7 @@ func appendPackets(b []byte, sequence byte, body []byte) []byte {
 	}
 }
 
-// payload is the rest of a message. Beyond its end, all fields are zero.
+// payload is the unread rest of a message. Reading beyond its end gives zero values.
 type payload []byte
 
 func (p *payload) take(n int) []byte { return dbwire.Take(p, n) }

@@ -13,7 +13,7 @@ var (
 	// clientComment matches what the client leaves out before a statement, although the server would not: dashes that
 	// no space follows, and the first line of a dump of MariaDB.
 	clientComment = regexp.MustCompile(`^(?:--[^\n]*|/\*M?!999999\\-[^*]*\*/)`)
-	// compoundHead matches the first words of a statement that may have others in its body.
+	// compoundHead matches the first words of a statement that may have other statements in its body.
 	compoundHead = regexp.MustCompile(`(?i)^(?:(?:create|alter)\s(?:or\s+replace\s)?\s*` +
 		`(?:definer\s*=\s*[^\s@]+(?:\s*@\s*\S+)?\s+)?(?:aggregate\s+)?(?:procedure|function|trigger|event|package)|` +
 		`begin\s+not\s+atomic|if|case|while|repeat|loop|for)\b`)

@@ -48,8 +48,8 @@ func (d *decoder) endTransaction(committed bool) {
 	d.Open, d.inTransaction, d.nextIsolation = nil, false, ""
 }
 
-// noteSuccess takes the status after a statement. Without an open transaction, the server has committed the statement
-// and those before it, also if the client has not asked for that.
+// noteSuccess takes the status after a statement. If no transaction is open, the server has committed the statement and
+// all earlier statements, even if the client has not asked for a commit.
 func (d *decoder) noteSuccess(s *dbwire.Statement, text sqltext.Tokens, status int) {
 	d.inTransaction = status&statusInTransaction != 0
 	if text.At(0).Name() == "set" {
@@ -108,7 +108,7 @@ func (d *decoder) noteIsolation(text string) {
 
 var writingVerbs = []string{"insert", "update", "delete", "replace", "load"}
 
-// setResult describes the result as for PostgreSQL, given its first rows.
+// setResult sets the result of a statement in the same format as for PostgreSQL, given its first rows.
 func setResult(s *dbwire.Statement, verb string, rows []string, o outcome, hasRows bool) {
 	switch writes := slices.Contains(writingVerbs, verb); {
 	case s.Rows > 0:

@@ -64,7 +64,7 @@ func (p *prepared) bind(body payload, hasAttributes bool) []string {
 	return values
 }
 
-// parameters reads which of some values are NULL, their types, and the values.
+// parameters reads the NULL bitmap, the types and the values of count parameters.
 func (p *prepared) parameters(body *payload, count int, hasNames bool) (values []string) {
 	const flagUnsigned = 0x80
 	if count == 0 {
@@ -154,7 +154,7 @@ func (p *payload) binaryLiteral(t mysqlType) string {
 	return mysqlTextLiteral(p.value(), t.isNumber())
 }
 
-// dateLiteral reads the fields of a date and a time. Those at the end that are 0 are missing.
+// dateLiteral reads the fields of a date and a time. The protocol omits trailing fields that are 0.
 func dateLiteral(value payload, hasTime bool) string {
 	date := fmt.Sprintf("%04d-%02d-%02d", value.uint16(), value.byte(), value.byte())
 	if hasTime {

@@ -33,10 +33,10 @@ func ConnectAs(conn io.ReadWriter, user, database string) (*Session, error) {
 	return s, err
 }
 
-// Query runs one or more statements, and returns the result of each that has rows.
+// Query runs one or more statements, and returns the result of each statement that has rows.
 func (s *Session) Query(sql string) ([]dbwire.Rows, error) { return s.Run(dbwire.Query{SQL: sql}) }
 
-// Run is Query for a part of a script.
+// Run is like Query, for a part of a script.
 func (s *Session) Run(q dbwire.Query) ([]dbwire.Rows, error) {
 	if strings.Contains(q.SQL, "\x00") {
 		return nil, errors.New("the SQL has a zero byte")
@@ -95,7 +95,7 @@ func copyMessages(q dbwire.Query) (messages []byte) {
 	return appendSized(append(messages, sendCopyDone), "")
 }
 
-// errorOf returns the server's error, with its line if the script has several.
+// errorOf returns the server's error, with its line number if the script has several lines.
 func errorOf(e map[byte]string, q dbwire.Query) error {
 	text := fmt.Sprintf("%s (SQLSTATE %s)", e['M'], e['C'])
 	line := q.Line

@@ -54,7 +54,7 @@ func (protocol) NewDecoder(c dbwire.Connection, _ []byte) dbwire.Decoder {
 func (d *decoder) Request(data []byte, at time.Duration) {
 	d.Requests = append(d.Requests, data...)
 	for !d.started && len(d.Requests) >= 8 {
-		const encryptionRequest = 8 // the size of that message in bytes
+		const encryptionRequest = 8 // the size of an SSLRequest or GSSENCRequest in bytes
 		size := max(uint64(binary.BigEndian.Uint32(d.Requests)), encryptionRequest)
 		if size > uint64(len(d.Requests)) {
 			return
@@ -139,7 +139,8 @@ func (d *decoder) begin(r *request) {
 	}
 }
 
-// describe sets the text. The types of the parameters may be known only after the statement was sent.
+// describe sets the text of the request's statement. The types of the parameters may be known only after the statement
+// was sent.
 func (r *request) describe() {
 	p := r.portal
 	tokens := dialect.Tokens(p.sql, literals(p.values, p.parameters, p.formats))

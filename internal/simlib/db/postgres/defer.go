@@ -7,7 +7,8 @@ import (
 )
 
 // deferCommit implements dbwire.Database.DeferCommit. In the extended protocol, a statement outside of a transaction
-// block commits at the next Sync, and Flush has its result sent before. A simple query is translated to that protocol.
+// block commits only at the next Sync message, and a Flush message makes the server send the result before that. A
+// simple query is translated to the extended protocol.
 func deferCommit(request []byte) (_ dbwire.Deferred, ok bool) {
 	var kinds []byte
 	var last fields
@@ -38,8 +39,8 @@ func deferCommit(request []byte) (_ dbwire.Deferred, ok bool) {
 
 func newMessage(kind byte, body string) []byte { return appendSized([]byte{kind}, body) }
 
-// asSimpleReply returns a function that removes the messages that only the extended protocol has. They precede all
-// others but notices.
+// asSimpleReply returns a function that removes the messages that only the extended protocol has. In a reply, only
+// notices can come before these messages.
 func asSimpleReply() func([]byte) []byte {
 	done := false
 	return func(rest []byte) (kept []byte) {

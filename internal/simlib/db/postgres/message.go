@@ -38,7 +38,7 @@ const (
 // idle is the body of gotReady outside of a transaction.
 const idle = "I"
 
-// cutMessage removes the first message from a stream. It is not ok if that is not whole yet.
+// cutMessage removes the first message from a stream. ok is false if the message is incomplete.
 func cutMessage(stream *[]byte) (kind byte, body fields, ok bool) {
 	b := *stream
 	if len(b) < 5 {
@@ -57,7 +57,7 @@ func appendSized(b []byte, body string) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(4+len(body))), body...)
 }
 
-// fields is the rest of a message's body. Beyond its end, all fields are zero.
+// fields is the unread rest of a message's body. Reading beyond its end gives zero values.
 type fields []byte
 
 func (f *fields) take(n int) []byte { return dbwire.Take(f, n) }

@@ -53,7 +53,7 @@ func TestDamagedTrafficGivesPrintableLinesAndNoPanic(t *testing.T) {
 	require.NoError(t, dialogue.Damage(Database, postgresDialogue, "\x00\x01\xff\x1b-9*$%EZCD", 1500))
 }
 
-// The bytes are those of PostgreSQL's send functions.
+// The bytes are what PostgreSQL's send functions produce.
 func TestBinaryValuesAreReadable(t *testing.T) {
 	for _, c := range []struct {
 		oid         int
@@ -88,8 +88,9 @@ func TestOnlyRepliesThatMakeAChangeFinalAcknowledgeIt(t *testing.T) {
 	}
 }
 
-// anomaliesOf runs a schedule of lines such as "a: BEGIN". Each statement affects one row. Those of one letter come
-// from one goroutine of the same client, and those of one digit from one connection of a client without goroutines.
+// anomaliesOf runs a schedule of lines such as "a: BEGIN". Each statement affects one row. Lines with the same letter
+// come from the same goroutine of one client. Lines with the same digit come from the same connection of a client
+// without goroutines.
 func anomaliesOf(schedule string) (kinds []dbwire.AnomalyKind) {
 	for _, a := range dbwire.FindAnomalies(transactionsOf(schedule)) {
 		kinds = append(kinds, a.Kind)

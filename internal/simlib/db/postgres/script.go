@@ -38,7 +38,7 @@ func SplitScript(script string, line int) (all []dbwire.Query) {
 	return all
 }
 
-// cutInput returns the lines from the next one to `\.`, and what follows them.
+// cutInput returns the input of COPY, which is the lines after the current line up to `\.`, and the rest of the script.
 func cutInput(script string) (input, rest string) {
 	_, input, _ = strings.Cut(script, "\n")
 	if end := endOfCopy.FindStringIndex(input); end != nil {

@@ -112,7 +112,7 @@ func intervalLiteral(value fields) string {
 	return fmt.Sprintf("'%d months %d days %s seconds'", months, days, seconds)
 }
 
-// numericLiteral reads digits to the base 10,000. The weight is the power of the first one.
+// numericLiteral reads digits to the base 10,000. The weight is the exponent of the first digit.
 func numericLiteral(value fields) string {
 	const base, negative, maxDigits = 10_000, 0x4000, 100
 	count, weight, sign, scale := value.uint16(), int(int16(value.uint16())), value.uint16(), value.uint16()

@@ -20,7 +20,7 @@ type value struct {
 	elements []value
 }
 
-// Kinds of values. A push is no reply to a command.
+// Kinds of values. A push is sent by the server on its own, and is not a reply to a command.
 const (
 	respNull      = '_'
 	respError     = '-'
@@ -33,7 +33,7 @@ const (
 
 const maxDepth = 32 // of nested values
 
-// cutValue returns the first value of a stream, and the rest. It is not ok if that is not whole yet.
+// cutValue returns the first value of a stream, and the rest. ok is false if the value is incomplete.
 func cutValue(stream []byte, depth int) (v value, rest []byte, ok bool) {
 	line, rest, ok := bytes.Cut(stream, []byte("\r\n"))
 	if !ok || len(line) == 0 || depth > maxDepth {
@@ -118,7 +118,7 @@ func writesKeys(command string) bool {
 		!slices.Contains(keylessCommands, command) && !slices.Contains(readCommands, command)
 }
 
-// accessOf estimates what a command touches. A string is a row with one column.
+// accessOf estimates what a command touches. A key with a string value counts as a table with one row and one column.
 func accessOf(command string, args []string) dbwire.Access {
 	keys, whole := args[:min(1, len(args))], []string{"value"}
 	switch command {

@@ -26,7 +26,7 @@ const (
 	SettleTime = 3 * time.Second        // how long after the requests a report still shows the service's work
 	ShortWait  = 100 * time.Millisecond // follows the responses of a service that has no background work
 
-	defaultQuietPeriod = 12 * time.Second // outlasts a worker that runs every ten seconds
+	defaultQuietPeriod = 12 * time.Second // longer than the interval of a worker that runs every ten seconds
 )
 
 // Mode has the name of a check, and says how it sends its requests.
@@ -54,7 +54,7 @@ type Check struct {
 	AreCopies bool           // The requests are interchangeable, so one serial run stands for all their orders.
 	Control   string         // is passed to the start function of serial runs
 	Saved     *dbstate.Saved // the data with which each run begins, if a cluster serves several runs
-	// Aside calls a function that sends requests other than the judged ones to a cluster that has several runs.
+	// Aside runs send, which sends requests that are not judged. It is used if one cluster serves several runs.
 	Aside func(send func())
 	// Inspect may add to the state that a run has left.
 	Inspect func(*equivalence.State)
@@ -146,8 +146,9 @@ func (s *Serial) ReportUncompared() (random []string) {
 	return random
 }
 
-// DecideForTest is Decide for a test that may depend on its random numbers, which differ in the shared runs. It fails,
-// or finds that its writes are random, only after a comparison with serial runs of its own.
+// DecideForTest is like Decide, for a test that may depend on its random numbers, which differ in the shared serial
+// runs. So it reports a failure, or that the test's writes are random, only after it has also compared the run with
+// serial runs in this process.
 func (c *Check) DecideForTest(run *equivalence.Run) (equivalence.Verdict, error) {
 	v, err := c.Decide(run)
 	if err == nil && (v.Finding != equivalence.Equivalent || len(v.Uncompared) > 0) && !c.Replaced {
@@ -156,8 +157,8 @@ func (c *Check) DecideForTest(run *equivalence.Run) (equivalence.Verdict, error)
 	return v, err
 }
 
-// Confirm is Decide for a run that probably has a finding. To save time, several serial runs share one start of the
-// service, and so its memory (see paired). Shared memory can only make more values look random, which may hide a
+// Confirm is like Decide, for a run that probably has a finding. To save time, several serial runs share one start of
+// the service, and so its memory (see paired). Shared memory can only make more values look random, which may hide a
 // difference but cannot invent one. So a finding is reliable, and any other verdict that has needed repeated serial
 // runs is checked again with Decide.
 func (c *Check) Confirm(run *equivalence.Run) (equivalence.Verdict, error) {
@@ -188,7 +189,7 @@ func (c *Check) runJudged(send Sender) equivalence.Run {
 	return run
 }
 
-// Start starts the service for runs that are judged, and returns the beginning of one.
+// Start starts the service for runs that are judged, and returns a run with its starting state.
 func (c *Check) Start() equivalence.Run {
 	c.clear()
 	c.setReporting(control.Mute)
@@ -220,7 +221,7 @@ func (c *Check) Read(run *equivalence.Run) {
 	c.Inspect(&run.After)
 }
 
-// Settle ends a run with the data when that is at rest.
+// Settle waits until the data has stopped changing, and ends a run with that data.
 func (c *Check) Settle(run *equivalence.Run) {
 	time.Sleep(SettleTime)
 	c.readAtRest(run)

@@ -80,10 +80,11 @@ func (s *Serial) HasQuota() (bool, error) {
 	return err == nil && !run.Responses[0].Throttled() && !slices.ContainsFunc(run.Responses[1:], isAdmitted), err
 }
 
-// longQuietPeriod outlasts a worker that runs every five minutes, and the retries of a request.
+// longQuietPeriod is longer than the interval of a worker that runs every five minutes, and than the retries of a
+// request.
 const longQuietPeriod = 6 * time.Minute
 
-// awaitsSlowWorker reports whether a verdict rests only on tables that still change after the default quiet period.
+// awaitsSlowWorker reports whether a verdict depends only on tables that still change after the default quiet period.
 func (s *Serial) awaitsSlowWorker(v equivalence.Verdict) bool {
 	if len(v.Mismatches) == 0 || v.Finding == equivalence.UnequalStarts || v.OnlyResponses() ||
 		s.c.Data.Service.Quiet > 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// ListRequests returns a line for each request, and one for each that has failed in a run.
+// ListRequests returns a line for each request, and a further line for each request that has failed in the run.
 func (c *Check) ListRequests(run equivalence.Run) string {
 	var b strings.Builder
 	for i, request := range c.Requests {

@@ -15,7 +15,7 @@ type timing struct {
 	took  []time.Duration // for each request, until its response
 	// delay bounds by how much the search may have lengthened one round trip.
 	delay    time.Duration
-	stalled  bool // The search has stalled a request, for whose locks another one may have waited.
+	stalled  bool // The search has stalled a request, for whose locks another request may have waited.
 	conflict bool // see control.EndSlowReplies
 	// inProcess says that the database is SQLite, whose statements have round trips only because of the search.
 	inProcess bool
@@ -86,7 +86,8 @@ func (c *Check) SendInOrder(responses []equivalence.Response) (settles bool) {
 	}
 	senders.Wait()
 	reply := c.Host.Do(control.Request{Action: control.EndOrder})
-	// Every order is compared with the same serial order first: each further one may cost a start of the service.
+	// Every order is compared with the same serial order first, because each further serial order may cost a start of
+	// the service.
 	c.timing = timing{
 		ended: c.indexes(), took: took, delay: reply.Delayed, stalled: reply.Order.Slept > 0,
 		conflict: reply.Order.Conflict,
@@ -95,7 +96,8 @@ func (c *Check) SendInOrder(responses []equivalence.Response) (settles bool) {
 }
 
 func (c *Check) sendWithRetries(responses []equivalence.Response) {
-	// Quick retries use up the dead connections in the service's pool. Slower ones wait for a lease to expire.
+	// Quick retries use up the dead connections in the service's pool. The later, slower retries wait for a lease to
+	// expire.
 	const quickRetries, maxRetries = 10, 17
 	c.Host.T.Helper()
 	for i, request := range c.Requests {
@@ -136,9 +138,10 @@ func (c *Check) sendPlanned(p Plan, responses []equivalence.Response) {
 	senders.Wait()
 }
 
-// sendAfterPause returns the zero value for a request that does not reach the database.
+// sendAfterPause sends a request after a long pause. It returns the zero value if the request does not reach the
+// database.
 func (c *Check) sendAfterPause(request Request) equivalence.Response {
-	const pause = 2 * time.Minute // outlasts the window of a rate limiter that counts by the minute
+	const pause = 2 * time.Minute // longer than the window of a rate limiter that counts by the minute
 	time.Sleep(pause)
 	c.Host.Do(control.Request{Action: control.ForgetCalls, Node: c.Data.Service.SQL.Node})
 	response := request.Send()

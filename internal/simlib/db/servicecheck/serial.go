@@ -12,7 +12,8 @@ import (
 type Plan struct {
 	Order []int
 	Kind  equivalence.Repetition
-	// Number counts the earlier runs of the same order. Each begins later, and has other random numbers.
+	// Number counts the earlier runs of the same order. Each repetition begins at a later time, and has other random
+	// numbers.
 	Number  int
 	Latency time.Duration // the network's latency while the requests are sent; 0 for the usual latency
 	Control string        // see Check.Control
@@ -75,7 +76,7 @@ var (
 	}
 )
 
-// repetition returns the plan of a run that differs from the earlier ones of its order in seed, clock and speed.
+// repetition returns the plan of a run that differs from the earlier runs of its order in seed, clock and speed.
 func repetition(order []int, kind equivalence.Repetition, number int) Plan {
 	if latency, isSlow := slowLatencies[kind]; isSlow || number == 0 {
 		return Plan{Order: order, Kind: kind, Latency: latency}
@@ -161,7 +162,8 @@ func pair(p Plan, requests int, watches bool) (plans []Plan, index int) {
 	return plans, p.Number
 }
 
-// execute makes runs in one new cluster. It returns too few if the data cannot be restored between them.
+// execute makes the runs of some plans in one new cluster. It returns fewer runs than plans if the data cannot be
+// restored between them.
 func (c *Check) execute(plans []Plan) []equivalence.Run {
 	c.clear()
 	// Each repetition starts in another minute, which reveals the values that depend on the minute.

@@ -11,14 +11,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// sharedKey says what the process for some shared runs does.
+// sharedKey identifies some serial runs that all runs of a search share. It tells the process that makes them what to
+// do.
 type sharedKey struct {
 	Plans  []Plan
 	Unread []string      // see dbstate.Reader.Unread
 	Quiet  time.Duration // replaces the quiet period, unless it is 0
 }
 
-// sharedResult has the runs, and the names of the requests that the test has had in that process.
+// sharedResult has the shared serial runs, and the names of the test's requests in the process that has made them.
 type sharedResult struct {
 	Requests []string
 	Runs     []equivalence.Run

@@ -33,7 +33,8 @@ func (protocol) NewDecoder(c dbwire.Connection, _ []byte) dbwire.Decoder {
 	return &decoder{Connection: c}
 }
 
-// decoder follows a link. A hook waits for each reply, so a reply belongs to the latest message.
+// decoder follows one link: a connection from the service's SQLite hook to the host. A hook waits for each reply, so a
+// reply belongs to the latest message.
 type decoder struct {
 	dbwire.Connection
 	latest    message

@@ -57,7 +57,7 @@ const (
 // message has the fields of a hook's message. The first field is its kind, and decides what the others mean.
 type message [6]string
 
-// cutMessage removes the first message from a stream, if that is whole.
+// cutMessage removes the first message from a stream. ok is false if the message is incomplete.
 func cutMessage(stream *[]byte) (m message, ok bool) {
 	rest := *stream
 	for i := range m {
@@ -107,7 +107,7 @@ func (r result) cause() dbwire.Cause {
 	return 0
 }
 
-// isConflict reports whether the statement has failed because of another one, and not by a timeout.
+// isConflict reports whether the statement has failed because of a concurrent statement, and not by a timeout.
 func (r result) isConflict() bool {
 	return r.cause() == dbwire.Busy && r.waited == 0 || strings.Contains(r.problem, "constraint failed")
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// Server replies to the hooks of a service, for one of its files.
+// Server replies to the hooks that announce a service's SQLite statements, for one database file.
 type Server struct {
 	path        string // absolute, on the disk of the service
 	links       map[uint64]*link
@@ -27,7 +27,7 @@ type link struct {
 // Usage is what the hooks have announced so far.
 type Usage struct {
 	Opened bool     // The service has asked about the file.
-	Others []string // the paths of the service's other databases; "" for those in memory
+	Others []string // the paths of the service's other databases; "" for in-memory databases
 	Writes int      // grows when a statement that may write begins, and when it ends
 }
 

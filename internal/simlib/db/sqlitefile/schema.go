@@ -120,7 +120,8 @@ func (all words) from(keyword string) words {
 // storage is what the file itself shows about a table, whatever its SQL looks like.
 type storage struct {
 	hasRowIDs bool // whether its tree is ordered by rowids
-	// hasAutoIndex says that SQLite has made an index for a constraint. A primary key without one is the rowid.
+	// hasAutoIndex says that SQLite has made an index for a constraint. A primary key without such an index is the
+	// rowid.
 	hasAutoIndex bool
 }
 

@@ -93,7 +93,7 @@ func (s shell) rows() (all []string) {
 	return all
 }
 
-// rowsOf is rows for an image.
+// rowsOf is like shell.rows, but reads the rows from an image.
 func rowsOf(t *testing.T, image Image) (all []string) {
 	tables, err := image.Tables()
 	require.NoError(t, err)
@@ -112,7 +112,7 @@ func rowsOf(t *testing.T, image Image) (all []string) {
 	return all
 }
 
-// Each table has the columns a and b, and those before "plain" have an INTEGER PRIMARY KEY.
+// Each table has the columns a and b. The tables that are listed before "plain" have an INTEGER PRIMARY KEY.
 var definitions = [][2]string{
 	{"counted", "(id INTEGER PRIMARY KEY AUTOINCREMENT, a, b)"},
 	{"keyed", "(a, id integer NOT NULL primary key asc on conflict replace /* (, */, b REAL)"},

@@ -151,8 +151,9 @@ func (t Table) HasRowID() bool {
 	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.IsRowID })
 }
 
-// WithShiftedRowIDs returns an image in which the next ID of each INTEGER PRIMARY KEY has jumped ahead by another
-// distance. For that, all these keys get AUTOINCREMENT. Some pages stay unused, which only an integrity check notices.
+// WithShiftedRowIDs returns an image in which the next ID of each INTEGER PRIMARY KEY has jumped ahead, by a different
+// distance for each table. For that, all these keys get AUTOINCREMENT. Some pages stay unused, which only an integrity
+// check notices.
 func (m Image) WithShiftedRowIDs() (Image, error) {
 	const step = 1009
 	tables, err := m.Tables()

@@ -22,7 +22,7 @@ type treeReader struct {
 	err    error
 }
 
-// cut returns n bytes of data, and those after them.
+// cut returns the first n bytes of data, and the rest.
 func (r *treeReader) cut(data []byte, n int) (head, rest []byte) {
 	if n < 0 || n > len(data) {
 		r.err = errDamaged
@@ -82,7 +82,7 @@ func headerOffset(page uint32) int {
 	return 0
 }
 
-// localSize returns how many bytes of a payload are in its cell. The others are in a chain of overflow pages.
+// localSize returns how many bytes of a payload are in its cell. The remaining bytes are in a chain of overflow pages.
 func (m Image) localSize(size int, kind byte) int {
 	usable := m.usable()
 	most, least := (usable-12)*64/255-23, (usable-12)*32/255-23
@@ -203,7 +203,7 @@ func (m Image) encode(text string) []byte {
 	return data
 }
 
-// appendVarint takes a number below 2^56.
+// appendVarint appends n as a varint of SQLite. n must be below 2^56.
 func appendVarint(to []byte, n int) []byte {
 	digits := []byte{byte(n & 0x7f)}
 	for n >>= 7; n > 0; n >>= 7 {
@@ -213,7 +213,7 @@ func appendVarint(to []byte, n int) []byte {
 	return append(to, digits...)
 }
 
-// encodeRecord takes a few values that are NULL, integers or text.
+// encodeRecord encodes a short row as a record. Its values must be NULL, integers or text.
 func (m Image) encodeRecord(values []Value) []byte {
 	var types, body []byte
 	for _, v := range values {

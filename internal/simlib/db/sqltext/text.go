@@ -89,8 +89,8 @@ var firstWord, valuePattern = regexp.MustCompile(`^\w*`), regexp.MustCompile(`'[
 // Verb returns the word with which a statement begins, in lower case.
 func Verb(sql string) string { return strings.ToLower(firstWord.FindString(sql)) }
 
-// Shape returns the first 256 bytes of a statement without strings and digits, also those in names and comments.
-// Failure files name faults by its hash, so it must not change.
+// Shape returns the first 256 bytes of a statement without strings and digits, even in names and comments. Failure
+// files name faults by the hash of the shape, so the result must not change.
 func Shape(sql string) string { return valuePattern.ReplaceAllString(sql[:min(len(sql), 256)], "") }
 
 // Quote returns text as a string, and other bytes in the dialect's format for hexadecimal.

@@ -48,7 +48,7 @@ func readMailbox(file []byte) (calls []call, complete bool) {
 	return calls, complete
 }
 
-// isTLS reports whether some bytes begin with a record of TLS.
+// isTLS reports whether some bytes begin with a TLS record.
 func isTLS(data []byte) bool {
 	const firstType, lastType, majorVersion = 20, 23, 3
 	return len(data) > 1 && firstType <= data[0] && data[0] <= lastType && data[1] == majorVersion

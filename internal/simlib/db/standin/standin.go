@@ -1,8 +1,8 @@
 // Package standin reads the calls that a service has sent to the stand-in for another service, so that they can be
 // compared like the rows of a table. It understands HTTP/1 and SMTP, and mails that the stand-in has decrypted.
 //
-// Only calls with an effect count. A GET has none. An equal PUT or DELETE has no second one, and neither has an equal
-// call with the same idempotency key.
+// Only calls with an effect count, so a GET is left out. Equal PUT or DELETE calls count once, and so do equal calls
+// with the same idempotency key.
 //
 //simvet:outside it judges runs after they have ended
 package standin
@@ -36,7 +36,7 @@ type Received struct {
 	Mailbox  []byte
 }
 
-// Table returns the calls, without those whose path is ignored. It is not complete if some could not be read.
+// Table returns the calls, except calls whose path is ignored. complete is false if some calls could not be read.
 func Table(r Received, isIgnored func(path string) bool) (table equivalence.Table, complete bool) {
 	calls, complete := readMailbox(r.Mailbox)
 	for _, stream := range r.Streams {

@@ -161,7 +161,7 @@ func (a Account) Objection(accepted bool) string {
 	return cmp.Or(cause, a.Doubts())
 }
 
-// IsVacuous reports whether no run has passed, and none has failed or may have. The verdict is then CannotTell.
+// IsVacuous reports whether no run has passed, has failed, or may have failed. The verdict is then CannotTell.
 func (a Account) IsVacuous() bool { return a.Passed+a.Failed == 0 && a.Doubts() == "" }
 
 // Conclusion returns, in words, the verdict of a command that reports no failure. accepted is as for Objection.

@@ -20,7 +20,7 @@ type Facts struct {
 	SimulatedDate    bool // The test has read the simulated date.
 	VirtualTime      bool // ops.Check has made calls in virtual time that may need real time.
 	Simulated        bool // Any other part of the simulation may matter, and plain go test can be tried.
-	Alone            bool // The test or subtest has run without the ones that go test runs before it.
+	Alone            bool // The test or subtest has run without the tests that go test runs before it.
 	BesideOthers     bool // The processes of other tests have run at the same time.
 	ReusedCluster    bool // Earlier orders of requests have run in the same cluster.
 	LaterRound       bool // The loop of --flaky has repeated the test in one process.

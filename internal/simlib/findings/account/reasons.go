@@ -64,7 +64,8 @@ const (
 	Unchecked Effect = "checked nothing"
 	// Caused says that the run has failed, and that a Control has shown that windtunnel was the cause.
 	Caused Effect = "caused by windtunnel"
-	// Tolerated says that the run has failed, and passes without a long delay. So would a real race that needs it.
+	// Tolerated says that the run has failed, and passes without a long delay. That proves nothing, because a real race
+	// that needs the delay would pass, too.
 	Tolerated Effect = "taken for a timeout"
 	// Separate says that the run has a failure that the command does not ask about, and that a search reports.
 	Separate Effect = "reported separately"
@@ -137,7 +138,8 @@ func table() []row {
 	}
 }
 
-// row returns the row of a reason. A reason that is not listed, such as one of a later version, is Doubtful.
+// row returns the row of a reason. A reason that is not listed, for example from a later version of windtunnel, is
+// Doubtful.
 func (r Reason) row() row {
 	for _, row := range table() {
 		if row.reason == r {

@@ -19,7 +19,7 @@ func AnchorAt(module, file string, number int) settings.Anchor {
 	return a
 }
 
-// Span returns the first and the last line that an anchor stands for now. It is not ok unless that is certain.
+// Span returns the first and the last line that an anchor stands for now. ok is false if the lines are not certain.
 func Span(module string, a settings.Anchor, scope settings.Scope) (first, last settings.Line, ok bool) {
 	if a.Text == "" {
 		return a.Line, a.Line, true
@@ -34,8 +34,8 @@ func Span(module string, a settings.Anchor, scope settings.Scope) (first, last s
 	return first, last, false
 }
 
-// FormerCaller returns the first line of an anchor's function. It is ok if the anchor has called a function with some
-// name, and its function no longer does.
+// FormerCaller returns the first line of an anchor's function. ok is true if the anchor's line called a function named
+// callee, and an edit has removed that call from the anchor's function.
 func FormerCaller(module string, a settings.Anchor, callee string) (_ settings.Line, ok bool) {
 	calls := func(l settings.Line) bool { return strings.Contains(l.Text, callee+"(") }
 	function := functionIn(module, a)

@@ -26,10 +26,10 @@ var (
 	assertion = regexp.MustCompile(`(^|\.)([rR]equire|[aA]ssert|Expect)`)
 )
 
-// CheckHashes returns a hash for each statement that has noticed a failure: those at its failing lines in test files,
-// and the checks in the helpers that the first of these calls, in any package of the module. A hash covers the
-// statement, the conditions and loops around it, the jumps that can bypass it, and the last assignment of each variable
-// that these use. So it stays the same if an edit only adds a wait or a lock.
+// CheckHashes returns a hash for each statement that has noticed a failure. These are the statements at its failing
+// lines in test files, and the checks in the helpers that the first such statement calls, in any package of the module.
+// A hash covers the statement, the conditions and loops around it, the jumps that can bypass it, and the last
+// assignment of each variable that these use. So it stays the same if an edit only adds a wait or a lock.
 func CheckHashes(module string, lines []settings.Line) []string {
 	all := checkHashes(module, lines)
 	return all[:min(len(all), maxCheckHashes)]
@@ -197,7 +197,7 @@ func (s statement) bypasses(check statement) bool {
 	return false
 }
 
-// variablesIn returns the identifiers in some code, without those of fields and methods.
+// variablesIn returns the identifiers in some code, without the names of fields and methods.
 func variablesIn(code ast.Node) (names []string) {
 	ast.Inspect(code, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -212,7 +212,8 @@ func variablesIn(code ast.Node) (names []string) {
 	return slices.DeleteFunc(names, func(name string) bool { return name == "_" })
 }
 
-// lastAssignment returns what last gives a name a value before a check in its function, or else in the package, or nil.
+// lastAssignment returns the last assignment to a name before a check in the check's function, or else the name's
+// declaration in the package, or nil.
 func (t testSyntax) lastAssignment(name string, check statement) (last ast.Node) {
 	for _, s := range t.statements {
 		isLocal, isGlobal := s[0] == check[0] && s.node().Pos() < check.node().Pos(), len(s) == 2

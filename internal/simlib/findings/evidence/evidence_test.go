@@ -30,7 +30,7 @@ func other() {
 }
 `
 
-// stored is the kept sample: later versions must read these entries.
+// stored is a sample of the entries in stored failure files. Later versions must still read them.
 var stored = map[string]string{
 	"failing line 1": `bank/a_test.go:10 TestAdd: t.Fatal("lost: one")`,
 	"racing line 1":  "bank/a_test.go:4 account.add: a.mu.Lock()",

@@ -37,7 +37,8 @@ func Lines(f explore.FileFailure, module, folder string, more ...settings.Line) 
 	return lines
 }
 
-// LinesOf returns the lines of a failure. A file of a released version has only the positions in its key.
+// LinesOf returns the lines of a failure. For a file that has no recorded lines, as in early releases, it returns the
+// positions in the failure's key.
 func LinesOf(file explore.File) []settings.Line {
 	if lines := settings.Read(file.Config).Lines; len(lines) > 0 {
 		return lines

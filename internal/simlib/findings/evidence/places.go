@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Places describes those positions, such as "a.go:7", that are lines of the module in a folder.
+// Places converts positions such as "a.go:7" to places. It skips positions that are not lines of the module in a
+// folder.
 func Places(module string, positions []string) (places []settings.Place) {
 	all := strings.Join(slices.Compact(slices.Sorted(slices.Values(positions))), " ")
 	for _, l := range linesInKey(explore.FileFailure{Key: all}) {
@@ -30,7 +31,7 @@ func Places(module string, positions []string) (places []settings.Place) {
 // be told from equal lines of its function.
 func Moves(module string, file explore.File) map[string]string {
 	stored, moves := settings.Read(file.Config), map[string]string{}
-	for _, l := range stored.Lines { // Released files have only these lines.
+	for _, l := range stored.Lines { // Files of early releases have only Lines, and no Places.
 		if now, ok := Find(module, l); ok && len(copiesOf(module, now)) == 1 && len(stored.Places) == 0 {
 			moves[l.String()] = now.String()
 		}

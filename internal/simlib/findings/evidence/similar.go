@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// shapeOf returns a line of code without its comments and without the names of its variables and fields, and those
-// names. Lines with the same shape are similar.
+// shapeOf returns a line of code without its comments and without the names of its variables and fields. It returns
+// those names separately. Lines with the same shape are similar.
 func shapeOf(line string) (shape string, names []string) {
 	var s scanner.Scanner
 	s.Init(token.NewFileSet().AddFile("", -1, len(line)), []byte(line), nil, 0)
@@ -42,9 +42,9 @@ func similarTo(l settings.Line, function []settings.Line) []settings.Line {
 	})
 }
 
-// findEdited finds a place whose comment or variables have changed. That is the similar line with the same index, if
-// the function still has as many of them. Otherwise, and in a released file, it must be the only similar line that
-// has all variables of the place that still exist.
+// findEdited finds a place whose comment or variables have changed. If the function has as many similar lines as
+// before, it returns the similar line with the same index. Otherwise, or if the failure file lacks that count, the line
+// must be the only similar line that has all variables of the place that still exist.
 func findEdited(module string, p settings.Place) (_ settings.Line, ok bool) {
 	l := lineOf(p)
 	function := functionIn(module, settings.Anchor{Line: l})

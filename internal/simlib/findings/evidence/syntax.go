@@ -59,8 +59,7 @@ func parseHelpers(module, folder string, tests testSyntax) (all []testSyntax) {
 
 var moduleLine = regexp.MustCompile(`(?m)^module\s+"?([^\s"]+)`)
 
-// parseFiles parses the test files of a folder, or its other Go files. It leaves out those that cannot be read or
-// parsed.
+// parseFiles parses the test files of a folder, or its other Go files. It skips files that cannot be read or parsed.
 func parseFiles(module, folder string, tests bool) testSyntax {
 	t := testSyntax{positions: token.NewFileSet(), sources: map[string][]byte{}}
 	entries, _ := os.ReadDir(filepath.Join(module, filepath.FromSlash(folder)))
@@ -93,7 +92,8 @@ func parseFiles(module, folder string, tests bool) testSyntax {
 	return t
 }
 
-// statementAt returns the first statement that begins in a line, or else the innermost one around the line, or nil.
+// statementAt returns the first statement that begins in a line, or else the innermost statement around the line, or
+// nil.
 func (t testSyntax) statementAt(l settings.Line) (found statement) {
 	for _, s := range t.statements {
 		first, last := t.span(s.node())

@@ -34,12 +34,13 @@ func codeOf(line string) string {
 	return strings.TrimSpace(shape + " " + strings.Join(names, " "))
 }
 
-// timing matches a line of codeOf that may decide how long a function waits.
+// timing matches a line, as codeOf returns it, that may decide how long a function waits.
 var timing = regexp.MustCompile(`(?i)^for|time|sleep|deadline|tick|delay|interval|duration|second|backoff|retr`)
 
-// HasSameWait reports whether a line of the code now, which waits or calls something that waits, does so as in an
-// earlier snapshot. Its function must have had the same line after the same code, apart from lines that were added or
-// removed. The lines of that function that concern time must be the same, and those of the package must still exist.
+// HasSameWait reports whether the wait at line l is unchanged since an earlier snapshot. l is a line of the current
+// code that waits, or calls something that waits. Its function must have had the same line after the same code, apart
+// from lines that were added or removed. The lines of that function that concern time must be the same, and the
+// package-level declarations that concern time must still exist.
 func (now Snapshot) HasSameWait(before Snapshot, l settings.Line) bool {
 	folder, code := path.Dir(l.File), codeOf(l.Text)
 	old, present := before[[2]string{folder, l.Function}], now[[2]string{folder, l.Function}]

@@ -7,7 +7,7 @@ import (
 )
 
 // Features is a set of changes to the simulated machine, each of which gives the choices of a run another meaning. A
-// new run has UsualFeatures, and a replay has those that its file lists.
+// new run has UsualFeatures, and a replay has the features that its file lists.
 type Features uint32
 
 // The features, in the order of featureNames.
@@ -47,7 +47,7 @@ func (f Features) String() string {
 	return strings.Join(names, " ")
 }
 
-// ReadFeatures returns the features in the config of a file. The error names one that this version does not have.
+// ReadFeatures returns the features in the config of a file. It returns an error for a feature that this version lacks.
 func ReadFeatures(config map[string]string) (f Features, _ error) {
 	for name := range strings.FieldsSeq(config[featuresKey]) {
 		i := slices.Index(featureNames, name)

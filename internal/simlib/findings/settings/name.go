@@ -7,13 +7,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// maxName is the length to which a scenario's name is shortened in a file name. File systems allow 255 bytes, and
-// others write files beside this one, under its name with another ending.
+// maxName is the length to which a scenario's name is shortened in a file name. File systems allow 255 bytes, which
+// must also fit the hash and the extensions of the files that accompany a failure file.
 const maxName = 120
 
 // FileName returns the name of a failure file, made of the last part of the scenario's name and the trace hash:
-// "TestScenarios/stale-backpressure" gives "stale-backpressure-8f3a.json". A long name keeps its beginning, and a hash
-// of the whole tells it from others.
+// "TestScenarios/stale-backpressure" gives "stale-backpressure-8f3a.json". A long name is cut off, and gets a hash of
+// the whole name to keep it unique.
 func FileName(scenario, traceHash string) string {
 	last := scenario[strings.LastIndexByte(scenario, '/')+1:]
 	// last selects a subtest. Add its parent's name: another test may have a subtest with the same name and trace.

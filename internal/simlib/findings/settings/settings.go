@@ -25,7 +25,7 @@ type Config struct {
 	Features     Features  // what that machine has gained since its last version
 	Inexact      bool      // runs with the same choices may differ
 	RealSockets  bool      // the kernel serves the sockets of the test
-	Begins       time.Time // the start of the clock, for a test that needs a later date than the usual one
+	Begins       time.Time // the start of the clock, for a test that needs a later date than usual
 	Servers      []Server
 	GuestModel   int      // the version of the simulation of Servers; 0 for the first
 	With         Document // the servers on localhost: a run.With

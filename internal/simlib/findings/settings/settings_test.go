@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// stored is the kept sample: failure files have these keys, so later versions must read them.
+// stored is a sample of the keys in stored failure files. Later versions must still read them.
 var stored = map[string]string{
 	"machine model": "4", "guest model": "2", "server cache": "Redis 7.0.15",
 	"with": `{"servers":["redis"]}`, "races": `{"file":"j.yaml"}`, "incident": `{"job":"j1"}`,

@@ -40,7 +40,7 @@ func (h *historyData) assignLanes(all []trace.Operation, drawn []int) {
 	}
 }
 
-// sortLanes sorts lanes that belong to one client each by client number.
+// sortLanes sorts the lanes by client number. It is for histories in which each lane has a single client.
 func (h *historyData) sortLanes() {
 	client := make([]int, len(h.Lanes)) // by lane
 	for n, lane := range h.Lane {
@@ -62,7 +62,7 @@ func (h *historyData) sortLanes() {
 	}
 }
 
-// clientName returns the task that is a client, or else its number.
+// clientName returns the name of the task that acts as a client, or else the client's number.
 func (h *historyData) clientName(client int) string {
 	return cmp.Or(h.Callers[client], fmt.Sprintf("client %d", client))
 }

@@ -34,7 +34,7 @@ type data struct {
 	Mark     []int      `json:"mark"`
 	Messages [][3]int   `json:"messages"` // send, end or -1, 1 if lost
 	Spans    []spanData `json:"spans"`
-	Clocks   [][5]int64 `json:"clocks"`  // event, node, offset in ns, ppm of wall and steady clock
+	Clocks   [][5]int64 `json:"clocks"`  // event, node, offset in ns, ppm of wall and monotonic clock
 	Decides  [][2]int   `json:"decides"` // choice, event
 
 	Choices   []choiceData  `json:"choices"`
@@ -84,8 +84,8 @@ type head struct {
 	Omitted   int         `json:"omitted"`
 }
 
-// newData returns the data of a story. The highlighted choices are those left in a reduced run, or, for any
-// other run, those in its file.
+// newData returns the data of a story. For a reduced run, it highlights the choices that shrinking has left. For any
+// other run, it highlights the choices in its file.
 func newData(runStory story.Story, file explore.File) data {
 	rows := newRows(runStory.Outcome.Trace, runStory.Outcome.Choices)
 	omitted := max(0, len(rows)-maxEvents)

@@ -52,7 +52,7 @@ func exported(t require.TestingT, format string, events []trace.Event) *bytes.Bu
 	return &out
 }
 
-func TestShiVizClocksAreWhatHappenedBefore(t *testing.T) {
+func TestShiVizClocksMatchHappensBefore(t *testing.T) {
 	line := regexp.MustCompile(`^(\S*) ({.*})$`)
 	rapid.Check(t, func(t *rapid.T) {
 		events := traces().Draw(t, "events")
@@ -167,7 +167,7 @@ func TestChromeArrowsJoinTheSlicesOfMessages(t *testing.T) {
 	})
 }
 
-func TestChromeShowsWhatLasts(t *testing.T) {
+func TestChromeExportHasSpansWithDurations(t *testing.T) {
 	described, _ := staleLevel()
 	var file struct {
 		TraceEvents []chromeEvent `json:"traceEvents"`
@@ -185,14 +185,14 @@ func TestChromeShowsWhatLasts(t *testing.T) {
 	}, lasts)
 }
 
-func TestLinesAreTheTypedTrace(t *testing.T) {
+func TestJSONLinesExportHasTheTraceEvents(t *testing.T) {
 	described, _ := staleLevel()
 	back, err := trace.Read(exported(t, "jsonl", described.Outcome.Trace))
 	require.NoError(t, err)
 	assert.Equal(t, described.Outcome.Trace, back)
 }
 
-func TestUnknownFormatSaysWhichThereAre(t *testing.T) {
+func TestAnUnknownExportFormatListsTheKnownFormats(t *testing.T) {
 	require.EqualError(t, Export(&bytes.Buffer{}, "gif", explore.Outcome{}),
 		`export: no format "gif"; there are: chrome, jsonl, porcupine, shiviz`)
 	described, _ := staleLevel()

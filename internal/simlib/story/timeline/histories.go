@@ -17,7 +17,7 @@ const (
 	maxHistories  = 100
 )
 
-// histories returns the data of the judged histories, those without an order first.
+// histories returns the data of the judged histories, the non-linearizable histories first.
 func histories(o explore.Outcome, at anchors) []historyData {
 	var parts []part
 	for _, judged := range o.Judged {
@@ -46,7 +46,7 @@ type part struct {
 	explore.Judged
 	linear.Part
 	name       string
-	callers    map[int]string // the names of clients that have one
+	callers    map[int]string // the names of the clients that have a name
 	operations []int          // the operations that are drawn, as indices of Judged.Operations
 	denied     []int          // operations that took effect although their responses deny it
 	omitted    int
@@ -70,8 +70,8 @@ func partsOf(judged explore.Judged) []part {
 	return parts
 }
 
-// addUnexecuted adds the operations that certainly did not happen. If there is one part, they are added to it.
-// If there are several, it is unknown to which one they would belong, so they become a separate part.
+// addUnexecuted adds the operations that certainly did not happen. If there is one part, they are added to it. If there
+// are several, it is unknown to which part they would belong, so they become a separate part.
 func addUnexecuted(parts []part, judged explore.Judged) []part {
 	var unexecuted, all []int
 	for i, op := range judged.Operations {
@@ -89,8 +89,8 @@ func addUnexecuted(parts []part, judged explore.Judged) []part {
 	return parts
 }
 
-// rank returns the position of a part: first those without an order, then those not known to have one, then the
-// others, and last the operations that did not happen.
+// rank returns the sort key of a part. Non-linearizable parts come first, then undecided parts, then linearizable
+// parts, and last the part with the operations that did not happen.
 func (p *part) rank() int {
 	switch {
 	case p.Broken != nil || len(p.denied) > 0:
@@ -103,8 +103,7 @@ func (p *part) rank() int {
 	return 2
 }
 
-// omit removes operations that ended before the first drawn event, and the first ones if there are more
-// than limit.
+// omit removes operations that ended before the first drawn event, and keeps only the last limit operations.
 func (p *part) omit(limit int, at anchors) {
 	all := len(p.operations)
 	p.operations = slices.DeleteFunc(slices.Clone(p.operations), func(i int) bool {

@@ -22,7 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// querying runs ask in a task of a World and judges the history; pause advances the time. The run always fails.
+// querying runs query in a task of a World and judges the history; pause advances the time. The run always fails.
 func querying(m porcupine.Model, query func(h *check.History, pause func())) explore.Outcome {
 	return check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
 		w, h := r.World(sim.Config{}), r.NewHistory()
@@ -92,7 +92,7 @@ func TestLegalHistoryIsDrawnInTheOrderFound(t *testing.T) {
 	}
 }
 
-func TestIllegalHistoryIsDrawnWithWhatContradicts(t *testing.T) {
+func TestIllegalHistoryIsDrawnWithItsContradiction(t *testing.T) {
 	o := querying(model.Register(0), func(h *check.History, pause func()) {
 		h.Call(0, model.Write[int]{Value: 5}).Return(nil)
 		pause()
@@ -140,7 +140,7 @@ func TestKeysAreHistoriesAndTheBrokenOneComesFirst(t *testing.T) {
 	}, names)
 }
 
-func TestWhatWasDeniedIsBroken(t *testing.T) {
+func TestARefusedOperationThatTookEffectIsShownAsBroken(t *testing.T) {
 	h := drawn(t, querying(model.Register(0), func(h *check.History, pause func()) {
 		h.Call(0, model.Read{}).Return(0)
 		op := h.Call(0, model.Write[int]{Value: 1})
@@ -180,7 +180,7 @@ func TestManyClientsShareLanes(t *testing.T) {
 	assert.Equal(t, []int{0, 1, 0, 1}, h.Lane[:4])
 }
 
-func TestSecondWorldsOperationsStandInIt(t *testing.T) {
+func TestOperationsOfASecondWorldAreDrawnInThatWorld(t *testing.T) {
 	o := check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
 		h := r.NewHistory()
 		for _, name := range []string{"first", "second"} {

@@ -8,14 +8,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// historyData is a history, or a part of one that is judged separately, in columns: element n of each column
+// historyData is a history, or a part of a history that is judged separately, in columns: element n of each column
 // belongs to operation n, in the order called.
 type historyData struct {
 	Name    string         `json:"name"`
 	Verdict string         `json:"verdict"`
 	Reason  string         `json:"told"` // the reason for the verdict, or what is omitted
 	Lanes   []string       `json:"lanes"`
-	Callers map[int]string `json:"callers,omitempty"` // the names of clients that have one
+	Callers map[int]string `json:"callers,omitempty"` // the names of the clients that have a name
 	Texts   []string       `json:"texts"`
 	// Marks are the moments in the lives of the operations, in order. Each is an event number, stored as the
 	// difference from the previous mark's event number.
@@ -32,7 +32,7 @@ type historyData struct {
 	Point  []int `json:"point"` // the mark of its place in the order, or -1
 	Order  []int `json:"order"` // its number in the order, from 1; 0: not in the order
 
-	Broken int   `json:"broken"` // the operation whose answer is unexplained, or -1
+	Broken int   `json:"broken"` // the operation whose response is unexplained, or -1
 	With   []int `json:"with"`   // the operations that contradict each other
 }
 
@@ -118,7 +118,7 @@ func (h *historyData) setContradiction(p *part, place map[int]int) {
 }
 
 // stampsOf adds the stamps of operations that are not drawn, because the linearization point of a drawn operation may
-// lie at the call of an omitted one.
+// lie at the call of an omitted operation.
 func (p *part) stampsOf(drawn map[int64]trace.Stamp) map[int64]trace.Stamp {
 	for _, i := range p.Part.Operations {
 		for _, stamp := range []trace.Stamp{p.Judged.Operations[i].Called, p.Judged.Operations[i].Effect} {

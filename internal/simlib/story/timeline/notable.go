@@ -24,7 +24,7 @@ const (
 	nearEnd    = 15  // events before the failure
 	nearCause  = 40  // events of its causal past
 	rareTimes  = 4   // maximum frequency of a noted or logged text that counts as rare
-	fewChoices = 300 // if there are more choices, single ones say little
+	fewChoices = 300 // with more choices than this, a single choice explains little
 	maxInSteps = 6   // events in a step of the causal past
 )
 

@@ -74,7 +74,7 @@ func TestPageHoldsTheRunAsData(t *testing.T) {
 	assert.Equal(t, "g1/push", d.Lanes[d.Lane[d.Head.Failed]].Name, "the failure stands where it happened")
 }
 
-func TestSceneKnowsWhatLastsAndWhoIsBefallen(t *testing.T) {
+func TestSceneHasSpansWithTheirAffectedNodes(t *testing.T) {
 	described, _ := staleLevel()
 	s := newScene(newRows(described.Outcome.Trace, nil), "g1/push")
 	names := func(nodes []int) (list []string) {
@@ -115,7 +115,7 @@ func TestSceneKnowsWhatLastsAndWhoIsBefallen(t *testing.T) {
 	assert.Equal(t, none, s.messages[2].end, "it was still under way")
 }
 
-func TestScriptedFaultsLastUntilTheyAreTakenBack(t *testing.T) {
+func TestScriptedFaultsLastUntilTheyAreUndone(t *testing.T) {
 	r := &recorded{}
 	for _, name := range []string{"a", "b", "c"} {
 		r.add(0, name, trace.Node, 0, "boot")
@@ -142,7 +142,7 @@ func TestScriptedFaultsLastUntilTheyAreTakenBack(t *testing.T) {
 	assert.Equal(t, []int{0, 1, 2}, s.spans[3].nodes, "who is not named is befallen, and the world is not")
 }
 
-func TestSecondWorldsCausesAreItsOwn(t *testing.T) {
+func TestCausesStayWithinTheirWorld(t *testing.T) {
 	first, second := &recorded{}, &recorded{}
 	first.add(0, "a", trace.Node, 0, "boot")
 	first.add(1, "a", trace.Note, 1, "first")
@@ -216,7 +216,7 @@ type full struct{}
 
 func (full) Write([]byte) (int, error) { return 0, errFull }
 
-func TestScriptsFindWhatThePageHas(t *testing.T) {
+func TestScriptsReferOnlyToWhatThePageHas(t *testing.T) {
 	text, err := assets.ReadFile("assets/page.html")
 	require.NoError(t, err)
 	query, question := regexp.MustCompile(`(?:getElementById|byID)\("(\w+)"\)`), 0

@@ -26,8 +26,8 @@ func (r row) kindName() string {
 	return r.Kind.String()
 }
 
-// newRows inserts the choices between the events, each where it took effect. It omits those whose time was
-// after the end of the run.
+// newRows inserts the choices between the events, each where it took effect. It omits choices whose time was after the
+// end of the run.
 func newRows(events []trace.Event, choices []trace.Choice) []row {
 	lanesWithEvents := map[string]bool{} // by lane
 	for _, e := range events {

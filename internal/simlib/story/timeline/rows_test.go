@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-func TestChoicesStandAfterWhoAskedAndBeforeWhatCameOfThem(t *testing.T) {
+func TestChoicesAreDrawnBetweenTheirCauseAndTheirEffect(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		whole := traces().Filter(func(of []trace.Event) bool { return len(of) > 0 && of[0].ID != 0 })
 		worlds := [][]trace.Event{whole.Draw(t, "first"), whole.Draw(t, "second")}

@@ -56,7 +56,7 @@ func (s *scene) nodeChanged(at, node int, text string) {
 	}
 }
 
-// faultChanged processes the faults of the nemesis ("begins: cut: a – b, +1s to +2s") and those of scripts.
+// faultChanged processes the faults of the nemesis ("begins: cut: a – b, +1s to +2s") and the faults of scripts.
 func (s *scene) faultChanged(at int, text string) {
 	same := func(other string) func(span) bool {
 		return func(p span) bool { return p.kind == fault && p.text == other }

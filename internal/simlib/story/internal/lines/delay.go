@@ -25,8 +25,8 @@ type delay struct {
 	Overtakers []trace.Site
 }
 
-// delays returns the last delays of a race that have a line in the code under test. Unfinished shrinking leaves
-// many stalls of other tasks, which must not displace the last one of the task that has failed.
+// delays returns the last delays of a race that have a line in the code under test. Unfinished shrinking leaves many
+// stalls of other tasks, which must not displace the last stall of the task that has failed.
 func delays(o explore.Outcome, kept explore.Choices, r race.Race) (all []delay) {
 	for _, c := range r.Choices {
 		if site, ok := SiteOf(o, c); ok {
@@ -118,8 +118,8 @@ func overtakers(o explore.Outcome, r race.Race, c trace.Choice, delayed trace.Si
 	return nil
 }
 
-// rarest returns at most n sites of different lines, in order. It prefers those that a run has least often, and so
-// leaves out heartbeats; and then those that come first in sites.
+// rarest returns at most n sites of different lines, in order. It prefers the sites that occur least often in the run,
+// and so leaves out heartbeats. In a tie, it prefers the site that comes first in sites.
 func rarest(sites, run []trace.Site, n int) (found []trace.Site) {
 	known, visits := paths{}, map[string]int{}
 	for _, s := range run {

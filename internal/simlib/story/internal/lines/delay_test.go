@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-func TestLaterStallsOfOtherTasksDoNotHideThatOfTheFailedOne(t *testing.T) {
+func TestLaterStallsDoNotHideTheStallOfTheFailedTask(t *testing.T) {
 	o := explore.Outcome{Failure: &explore.Failure{Who: "g/job"}, Choices: []trace.Choice{
 		{Key: "stall g/job 1", Lane: "g/job", Answer: 1},
 		{Key: "stall g/job 2", Lane: "g/job", Answer: 1},

@@ -21,8 +21,9 @@ func isHang(f *explore.Failure) bool {
 	return (f.Stuck || f.Who == "" && f.Function == "") && f.Kind != eventtext.WrongResult
 }
 
-// waiting returns the tasks that still wait at a hang, the longest first, and the last rare facts about the IDs in
-// the failure's message. If the names of some tasks have such an ID, or are in the message, the others are left out.
+// waiting returns the tasks that still wait at a hang, the longest wait first, and the last rare facts about the IDs in
+// the failure's message. If the names of some tasks contain such an ID, or occur in the message, only these tasks are
+// returned.
 func waiting(o explore.Outcome) (tasks, facts []trace.Site) {
 	if len(o.Sites) == 0 || !isHang(o.Failure) {
 		return nil, nil

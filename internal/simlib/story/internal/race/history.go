@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// maxOperations is how many of the operations that contradict each other are selected: the last ones.
+// maxOperations limits the selection to the last few of the operations that contradict each other.
 const maxOperations = 4
 
 // wrongResponse is the first response of a history that no order explains.

@@ -55,7 +55,7 @@ const noOperation = -1
 type owners struct {
 	history []trace.Operation
 	calls   map[string][]int  // the operations that each task calls, in order
-	tasks   map[string]int    // the operation for which a task works, if one has started the task
+	tasks   map[string]int    // the operation for which a task works, if an operation has started the task
 	events  map[uint64]Action // by ID, without From
 }
 

@@ -41,7 +41,7 @@ func (r *recorder) texts(race Race) (texts []string) {
 	return texts
 }
 
-func TestTheRaceHasWhatHappenedDuringADelayAndNoRoutine(t *testing.T) {
+func TestTheRaceHasTheEventsOfADelayButNoRoutineEvents(t *testing.T) {
 	r := &recorder{}
 	for step := range uint64(50) {
 		r.step(1+step, "w1/beat", 0, "heartbeat")

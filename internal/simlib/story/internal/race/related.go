@@ -99,7 +99,7 @@ func words(text string) []string {
 	return slices.Compact(all)
 }
 
-// namesAnother reports whether a fact is about something else than the message: both have ids, but not the same.
+// namesAnother reports whether a fact is about something other than the message: both contain IDs, but they share none.
 func namesAnother(text string, message []string) bool {
 	ids := IDs(text)
 	return len(ids) > 0 && slices.ContainsFunc(message, isID) &&

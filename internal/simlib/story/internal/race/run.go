@@ -43,7 +43,7 @@ func (r run) find(at trace.Stamp) int {
 	return first + i
 }
 
-// cause returns the event that caused another.
+// cause returns the event that caused the given event.
 func (r run) cause(of int) int {
 	id := r.events[of].Cause
 	for i := of - 1; i >= 0 && id != 0; i-- {

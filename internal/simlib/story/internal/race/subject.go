@@ -97,13 +97,13 @@ func (s Subject) weight(e trace.Event) (w int) {
 // Milestone is an event in the history of a subject.
 type Milestone struct {
 	Event   int // index in the trace
-	Repeats int // if not 0, the event is the last of so many of its kind
+	Repeats int // if not 0, the number of events of this kind, of which this is the last
 	weight  int
 }
 
 // History returns at most n events about the subject, in order: the facts that name its IDs, what has happened on its
-// nodes, and warnings. A task gets one event for each instant. Of routine events, only those of the subject's links
-// and warnings are kept, each by its last occurrence.
+// nodes, and warnings. A task gets one event for each instant. Routine (often repeated) events are left out, except for
+// the last occurrence of each warning and of each event on the subject's links.
 func (s Subject) History(events []trace.Event, n int) (history []Milestone) {
 	kindOf := func(e trace.Event) string {
 		if e.Kind == trace.World {
