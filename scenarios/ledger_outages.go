@@ -23,7 +23,8 @@ func ledgerOutages() []*Scenario {
 	}
 }
 
-// failLedger has every write to the ledger fail or hang for a while. The ledger of several gates does not answer.
+// failLedger makes every write to the ledger fail or hang for a while. A ledger that several gates share stops
+// responding instead.
 func (s *Stage) failLedger(env core.Env, lasts time.Duration) {
 	s.audit.Model.LedgerFails()
 	if s.Shape.Gates > 0 {
@@ -66,7 +67,7 @@ func (s *Stage) disturb(env core.Env, faults ...func()) {
 	s.audit.Disturbed = s.World.Now()
 }
 
-// cancelUntilAnswered cancels a job until the gate answers.
+// cancelUntilAnswered repeats the cancel of a job until the gate responds.
 func (s *Stage) cancelUntilAnswered(env core.Env, c *client.Client, job string) {
 	for range 5 {
 		if _, err := s.audit.Cancel(env, c, job, "by the script"); err == nil {
@@ -83,7 +84,8 @@ func (s *Stage) startLongJob(env core.Env, c *client.Client) *client.Session {
 	return session
 }
 
-// startShortJob submits a job of two seconds that waits only one second for results, and lets its load run for one.
+// startShortJob submits a job of two seconds that waits only one second for results, and lets its load run for one
+// second.
 func (s *Stage) startShortJob(env core.Env, c *client.Client) *client.Session {
 	spec := s.job("j", 20, 2*time.Second)
 	spec.ResultWait = time.Second

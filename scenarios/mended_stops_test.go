@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A manager leaves each standby that refuses its heartbeat, on the connection over which it learns of stops.
+// A manager disconnects from each standby gate that refuses its heartbeat. It also learns of stops over that
+// connection.
 func TestAStopPassesGatesThatShareANameWhileNoneLeads(t *testing.T) {
 	for _, oneWay := range []time.Duration{30, 75, 150} {
 		chooser := choice.NewReplayer(map[string]int{"config draw the gates share a name 0": 1}, nil)

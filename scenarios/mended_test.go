@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Recorded choices lose their meaning as the code changes, so from the level long on, similar schedules run too.
+// Recorded choices lose their meaning as the code changes, so at the test level "long" and above, similar schedules run
+// too.
 func TestMendedFailuresStayGone(t *testing.T) {
 	need.NoRaceDetector(t)
 	paths, err := filepath.Glob(filepath.Join("..", "testdata", "mended", "*.json"))

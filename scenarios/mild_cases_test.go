@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// This file has mild runs that the generator does not draw.
+// This file has mild runs that the generator does not draw. In a mild run, faults must not change any job's result.
 
 // mildCase is a running job at 20 requests a second, and its client.
 type mildCase struct {
@@ -26,7 +26,7 @@ type mildCase struct {
 	session *client.Session
 }
 
-// mustCostNothing runs a script from the second second of a job, which must have the same result as without it.
+// mustCostNothing runs a script one second into a job. The job must have the same result as without the script.
 func mustCostNothing(t *testing.T, shape Shape, length time.Duration, script func(mildCase)) {
 	t.Helper()
 	shape.Datacenters, shape.Workers, shape.Cores = 1, 2, 1

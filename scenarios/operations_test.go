@@ -27,7 +27,7 @@ import (
 type operation struct {
 	Do      string
 	Key     int // index of the job
-	Payload int // of a submission: which of two payloads
+	Payload int // for a submission: which of two payloads it has
 	Pause   time.Duration
 }
 
@@ -119,7 +119,7 @@ func (u *user) submit(o operation) {
 	job, err := u.client.Submit(u.env.Context(), fmt.Sprint("key ", o.Key), spec)
 	payload, taken := u.keys.payloads[o.Key]
 	if errors.Is(err, rpc.Conflict) {
-		// The client that was first may not have its answer yet.
+		// The client that submitted first may not have its response yet.
 		known := taken && payload == o.Payload
 		assert.False(u.stage.Run, known, "%s: refused what was taken before: %v", u.name, err)
 		return
@@ -154,7 +154,8 @@ func (u *user) status(o operation) {
 	u.seen[o.Key] = status
 }
 
-// subscribe subscribes twice under one name: only the first call may succeed, and neither at a closed session.
+// subscribe subscribes twice under one name. Only the first call may succeed, and both must fail if the session is
+// closed.
 func (u *user) subscribe(o operation) {
 	if u.sessions[o.Key] == nil {
 		return

@@ -20,7 +20,8 @@ func reconnectingClients() []*Scenario {
 	return []*Scenario{brokenConnections(), clientDies(), clientResumes()}
 }
 
-// brokenConnections also has a short replay log, so that a client that was away for long receives a gap.
+// brokenConnections breaks the connections of clients. The gate's replay log is short, so a client that was away for
+// long receives a gap.
 func brokenConnections() *Scenario {
 	return &Scenario{
 		ID: "broken-connections", Family: followFamily,
@@ -99,7 +100,7 @@ func clientDies() *Scenario {
 	}
 }
 
-// clientResumes has a second client follow the job of a first one, starting after any number.
+// clientResumes has a second client follow the job of the first client, starting after an arbitrary push number.
 func clientResumes() *Scenario {
 	return &Scenario{
 		ID: "client-resumes", Family: "status and replay",

@@ -73,7 +73,8 @@ var flawedPrograms = map[string]func(*check.Run){
 				begun += min(c.Injected, 1)
 			}
 		})
-		if begun == 21 { // all that the first released version had but FaultCore, which the client would not survive
+		// Every kind of fault in the first released version, except FaultCore, which the client would not survive.
+		if begun == 21 {
 			r.Unreachable("every kind of fault is in one run", "at +%v", w.Now())
 		}
 	},
@@ -98,7 +99,7 @@ var flawedPrograms = map[string]func(*check.Run){
 
 var errTorn = errors.New("the file has a part of a write")
 
-// writeSectors writes two sectors without a sync, and returns errTorn if it finds one of them alone.
+// writeSectors writes two sectors without a sync, and returns errTorn if it finds only one of them on the disk.
 func writeSectors(env core.Env, disk core.Disk) error {
 	file, err := disk.Create("new")
 	if err != nil {

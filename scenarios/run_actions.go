@@ -82,7 +82,7 @@ func (u *userRun) cancel(env core.Env, c *client.Client, job string) {
 	}
 }
 
-// auditedGate is a client whose cancellations the invariants know of.
+// auditedGate is a client that reports its cancellations to the invariants.
 type auditedGate struct {
 	run *userRun
 	*client.Client

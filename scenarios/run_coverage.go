@@ -8,12 +8,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 )
 
-// pair is the coverage state of a run in which a feature, an action or a class of faults has met a class of faults.
+// pair returns the coverage state of a run in which a class of faults has coincided with a feature, an action or
+// another class of faults.
 func pair[T feature | userAction | faultName](with T, class faultName) string {
 	return string(with) + " met " + string(class)
 }
 
-// pairedFeatures returns the features that can meet every class of faults.
+// pairedFeatures returns the features that can be combined with every class of faults.
 func pairedFeatures() []feature {
 	all := append(features(), feature(coldStart), feature(deadStep), feature(strictDelay))
 	return slices.DeleteFunc(all, func(f feature) bool { return f == noLedger })
@@ -35,7 +36,8 @@ func allPairs() (pairs []string) {
 	return pairs
 }
 
-// reachPairs records what has met in the run. An action has met only the faults that were near it in time.
+// reachPairs records the pairs that have occurred in the run. An action is paired only with the faults that were near
+// it in time.
 func (u *userRun) reachPairs() {
 	classes := faultClasses()
 	for _, o := range u.history.outages {

@@ -48,8 +48,8 @@ func (h *history) dispatched(at time.Duration) {
 // recovery is how long the nodes may need to reconnect after any outage.
 const recovery = (reconnect + detour) * time.Second
 
-// expected derives what must hold, by the manual's pages "Outages that cost nothing" and "Stopping the load". It is the
-// only place that says what a fault may cost. The more has happened, the less it requires.
+// expected derives what must hold, following the manual's pages "Outages that cost nothing" and "Stopping the load". It
+// is the only place that says what a fault may cost. Each further fault can only weaken the requirements.
 func (h *history) expected() invariant.Expected {
 	meetsChange := func(c invariant.Period) bool { return overlaps(h.changes, c.From, c.Until) }
 	x := invariant.Expected{
@@ -70,7 +70,7 @@ func (h *history) expected() invariant.Expected {
 	if misjudgesTime { // The plan may then be behind by the time of the suspensions.
 		x.LateStart += h.outages[len(h.outages)-1].Until - h.outages[0].From
 	}
-	// The wait of a job that has not started goes by the wall clocks of the gates that have had it.
+	// The queue wait of a job is measured by the wall clocks of the gates that have owned the job.
 	x.MayLose = x.MayLose || h.gateClocksDiffer() && h.interrupts(leadership, h.waits, 0)
 	// Data that is sent to a worker a second time may arrive after the gate has stopped waiting for that datacenter.
 	x.MayLose = x.MayLose || h.has[largeData] && h.shape.Datacenters > 1 && h.interrupts(workerLink, h.starts, 0)
@@ -127,8 +127,9 @@ func (h *history) episodes(gap time.Duration) (all []episode) {
 	return all
 }
 
-// exceeds reports whether the outages have left a limit less than its margin. What one outage has interrupted may stay
-// so until its episode ends: for example, a restarted manager does not respond to its workers until it has a gate.
+// exceeds reports whether the outages have come closer to a limit than its margin allows. What one outage has
+// interrupted may stay interrupted until its episode ends: for example, a restarted manager does not respond to its
+// workers until it has a gate.
 func (h *history) exceeds(l limit) bool {
 	var length time.Duration
 	for _, e := range h.episodes(seconds(l.margin)) {

@@ -70,7 +70,7 @@ const (
 // faultKind is a row of the table of faults. It says what the fault interrupts, but not what that may cost: see
 // history.expected.
 type faultKind struct {
-	name, class faultName // a kind without a class is only aimed, and in no plan
+	name, class faultName // a kind without a class is only aimed at a message or call, and is never drawn for a plan
 	interrupts  interruption
 	inject      func(*injection) // begins the fault, and schedules its end
 
@@ -113,7 +113,7 @@ func (f fault) outage(from time.Duration, shape topo.Shape) interval {
 	return interval{invariant.Period{From: from, Until: from + lasts}, f.class, interrupts}
 }
 
-// The nodes on the path of a fault, and what they interrupt if they stand still.
+// pathNode is a node on the path of a fault, with what is interrupted if the node pauses.
 type pathNode struct {
 	role       string
 	interrupts interruption
@@ -191,7 +191,7 @@ func aimedOnlyFaults() []faultKind {
 	}
 }
 
-// processFaults returns the faults in which processes stand still.
+// processFaults returns the faults that pause processes.
 func processFaults() (all []faultKind) {
 	gate, manager, worker := pathNodes()
 	for _, n := range []pathNode{gate, manager, worker} {

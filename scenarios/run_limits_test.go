@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 )
 
-// notLimits has the settings that no preset approaches, by the reason.
+// notLimits has the settings that no preset approaches, grouped by the reason why not.
 var notLimits = map[string]string{
 	"it says how often something happens": `gate.PushInterval gate.RetryFirst gate.RetryLongest gate.Windows.Size
 		manager.Heartbeat manager.RelayEvery manager.RetryMost worker.Heartbeat worker.RetryMost client.RetryMost`,

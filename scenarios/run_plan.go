@@ -61,7 +61,7 @@ func features() []feature {
 	}
 }
 
-// target is how the target behaves, together with the thresholds that are about this behavior.
+// target is how the system under load behaves, together with the thresholds that are about this behavior.
 type target string
 
 const (
@@ -74,7 +74,7 @@ const (
 	fewInFlight target = "a target that is too slow for the workers"
 )
 
-// anchor is a moment of the user's job.
+// anchor is a moment of the user's job from which the times of faults and actions count.
 type anchor string
 
 const (

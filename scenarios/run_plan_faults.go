@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Independent times would seldom put two things together. So only the first fault has a time of its own, and further
-// faults and the user's actions are aimed at it.
+// Events with independent random times would seldom coincide. So only the first fault gets an independent time, and
+// further faults and the user's actions are timed relative to it.
 
 // aim is a moment relative to the first outage.
 type aim string
@@ -24,7 +24,7 @@ const (
 	afterRecovery aim = "after the recovery"
 )
 
-// maxClasses bounds the classes of faults in a run, so that faults of the same class meet, too.
+// maxClasses limits the number of fault classes in a run, so that faults of the same class also coincide.
 const maxClasses = 3
 
 func (p planner) drawTime(label string, aims []aim) (aim, time.Duration) {
@@ -145,7 +145,8 @@ func (p planner) drawPlace(label string) fault {
 // Unless the run is harsh, it shortens f until the outages cost nothing, or leaves it out.
 func (p planner) addFault(label string, f fault, names []faultName, isWanted func(fault) bool, isHarsh bool) {
 	if len(names) == 0 {
-		names = append(faultClasses(), workerLosses, workerLosses) // Only harsh runs have those.
+		// Only harsh runs, whose faults may cost results, lose workers.
+		names = append(faultClasses(), workerLosses, workerLosses)
 	}
 	possible := slices.DeleteFunc(faultKinds(), func(k faultKind) bool {
 		f.faultKind = k
@@ -226,7 +227,7 @@ type plannedAction struct {
 	what   userAction
 	at     time.Duration
 	factor float64       // by which setsRate multiplies the rate
-	lasts  time.Duration // of pausesBriefly
+	lasts  time.Duration // the length of the pause, for pausesBriefly
 }
 
 // drawActions draws at most one change and one stop of a job.

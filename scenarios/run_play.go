@@ -22,13 +22,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// userRun plays a runPlan.
+// userRun executes a runPlan.
 type userRun struct {
 	*Stage
 	plan     *runPlan
 	settings *settings
 	history  history
-	expected invariant.Expected // derived from history whenever that grows
+	expected invariant.Expected // derived again whenever history grows
 
 	job, otherJob       string
 	client, otherClient *client.Client
@@ -170,7 +170,7 @@ func (u *userRun) spec() (protocol.JobSpec, criteria.Criteria) {
 	return spec, judged
 }
 
-// play is `windtunnel run`.
+// play does what `windtunnel run` does.
 func (u *userRun) play(env core.Env, c *client.Client) {
 	u.awaitSubmission(env, 0)
 	spec, judged := u.spec()
@@ -248,7 +248,7 @@ func (u *userRun) startSteps(running context.Context, env core.Env) *core.Group 
 	return steps
 }
 
-// playOtherJob is another user, whose job for the same target is short.
+// playOtherJob acts as another user, who runs a short job against the same target.
 func (u *userRun) playOtherJob(env core.Env, c *client.Client) {
 	u.awaitSubmission(env, u.plan.otherAt)
 	f := u.plan.file

@@ -17,26 +17,27 @@ import (
 // All times are in seconds.
 type preset struct {
 	name      string
-	durations []float64 // of the load
-	// odds has a feature in one run of so many, or in none if it is 0. Other features have the odds usualOdds.
+	durations []float64 // the durations of the load
+	// odds gives the probability of a feature: n means one run in n, and 0 means never. Other features have usualOdds.
 	odds     map[feature]int
-	wideOdds int              // in one run of so many, the job file has any keys and thresholds; 0: in no run
-	models   []generate.Model // of such a job file
-	// twinWaits is when the load of a parallel workflow begins, in such a job file. It is at most the duration.
+	wideOdds int              // one run in wideOdds has a job file with arbitrary keys and thresholds; 0: never
+	models   []generate.Model // the load models of a job file with arbitrary keys
+	// twinWaits is when the load of a parallel workflow begins, in a job file with arbitrary keys. It is at most the
+	// duration.
 	twinWaits []float64
 	targets   []target
 	isCalm    bool        // there is no fault
-	first     []faultName // of the first fault
+	first     []faultName // the kinds or classes of the first fault
 	begins    []float64   // when the first fault begins, after the load; by default also near the start or the end
 	anchor    anchor      // of the faults; by default the start of the load, or any if the first fault begins at 0
-	lengths   []float64   // of the first fault
+	lengths   []float64   // the lengths of the first fault
 	// near has the limits that the first fault may approach. All other limits are then widened. If near is empty, the
 	// cluster has its default limits.
 	near       []limit
-	harshOdds  int         // in one run of so many, outages are not shortened to what costs nothing; 0: in no run
+	harshOdds  int         // one run in harshOdds has outages that are long enough to cost results; 0: never
 	further    []int       // the number of faults after the first
-	others     []faultName // of the further faults
-	aims       []aim       // of the further faults
+	others     []faultName // the kinds or classes of the further faults
+	aims       []aim       // when the further faults begin, relative to the first
 	changes    []userAction
 	stops      []userAction
 	actionAims []aim

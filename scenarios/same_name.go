@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// endsWhenReplaced is the maximum time until a process learns that another one has its name, and ends: a
-// heartbeat, a few calls without an answer, and its shutdown.
+// endsWhenReplaced is the maximum time until a process learns that another process has its name, and ends: a heartbeat,
+// a few calls without a response, and its shutdown.
 const endsWhenReplaced = 15 * time.Second
 
 // otherManager is the node of a manager that a script starts beside the first one.
@@ -26,8 +26,8 @@ func knowsOtherManager(s *Stage, c *worker.Config) {
 	c.Standbys = []core.Address{core.Address(s.Host.Address(otherManager))}
 }
 
-// sameName starts a worker or a manager a second time while nothing runs. Both processes use the same name, like
-// two processes with one configuration: an answer that is addressed by name would reach only one of them.
+// sameName starts a worker or a manager a second time while nothing runs. Both processes use the same name, like two
+// processes with one configuration: a response that is addressed by name would reach only one of them.
 func sameName() *Scenario {
 	shape := shortTimeoutShape(2, 2)
 	shape.Worker = afterWorker(shortWorkerTimeouts, knowsOtherManager)
@@ -53,7 +53,7 @@ func sameName() *Scenario {
 			})
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.sleep(env, time.Second)
-				for !registered { // the older worker's first calls may have failed
+				for !registered { // the earlier worker's first calls may have failed
 					s.sleep(env, 50*time.Millisecond)
 				}
 				s.sleep(env, check.Draw(s.Run, "the other boots after", time.Second, 10*time.Millisecond))

@@ -59,8 +59,8 @@ func (sc *Scenario) possibleSavings() savings {
 	return possible &^ sc.needs
 }
 
-// drawSavings draws what the run leaves out, which is all by default. The scenario's Shape and its jobs may still set
-// their own windows.
+// drawSavings draws which parts the run leaves out. The default choice leaves out all of them. The scenario's Shape and
+// its jobs may still set their own windows.
 func (s *Stage) drawSavings(sc *Scenario) {
 	if sc.saves == 0 {
 		return

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// runOneJob runs a job of a second with default choices, calls after, and waits for the cluster's rest.
+// runOneJob runs a one-second job with default choices, calls after, and waits until the cluster is idle.
 func runOneJob(sc Scenario, after func(*Stage)) explore.Outcome {
 	sc.Shape.Datacenters, sc.Shape.Workers, sc.Shape.Clients = 1, 1, 1
 	sc.Body = func(s *Stage) {

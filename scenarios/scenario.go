@@ -78,7 +78,7 @@ type Engine struct {
 // workload, the faults and every invariant. Then the faults stop, the cluster must settle, and a new job must complete.
 func (sc *Scenario) Play(r *check.Run) {
 	config := sim.Config{Network: sim.NetworkConfig{Describe: rpc.Describe}, Rare: sc.ID}
-	config.WorkloadBound = 2 * seconds(wide) // A user may have to wait for a deadline that is as late as a wide limit.
+	config.WorkloadBound = 2 * seconds(wide) // A user may have to wait for a deadline of up to wide seconds.
 	// The model requires less of a run with rare branches, so generated scenarios take them less often.
 	isGenerated := sc.Family == generatedFamily
 	if sc.Usual && !(isGenerated && check.Draw(r, "rare branches may be taken", false, false, false, true)) {

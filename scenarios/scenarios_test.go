@@ -64,7 +64,8 @@ func searchDataRaces(t *testing.T) {
 	simtest.Budget(t, simtest.Options{Seeds: 1, TwinEvery: -1, Parallel: 1, Probed: probed()}, suite)
 }
 
-// probed returns Options.Probed. Only the night probes the scenarios: each change has simvet check their code.
+// probed returns Options.Probed. Only the nightly run probes the scenarios, because simvet checks their code on every
+// change.
 func probed() int { return need.AtFull(-1, 1) }
 
 // quickSeeds returns the number of schedules of each scenario at the level quick. A scenario gets enough schedules to
@@ -72,7 +73,8 @@ func probed() int { return need.AtFull(-1, 1) }
 // likely enough to find such a bug from any seed. A generated scenario gets at least ten, to catch new bugs.
 func quickSeeds(t *testing.T) map[string]int {
 	folder := "../testdata/mutants"
-	if _, source, _, _ := runtime.Caller(0); filepath.IsAbs(source) { // The runner of mutants is in an empty folder.
+	// The mutant runner starts this test in an empty folder.
+	if _, source, _, _ := runtime.Caller(0); filepath.IsAbs(source) {
 		folder = filepath.Join(filepath.Dir(source), folder)
 	}
 	mutants, err := mutate.Load(folder)
@@ -139,9 +141,9 @@ func TestRunsAreDeterministic(t *testing.T) {
 	}
 }
 
-// moreSeeds has the number of schedules of some scenarios from the level long on. The generated ones
-// draw another cluster and other jobs each time. The others are those of the nine faults, or seldom reach what
-// they are about. At night, each gets at least 128.
+// moreSeeds has the number of schedules of some scenarios at the test level "long" and above. Generated scenarios are
+// listed because they draw another cluster and other jobs each time. The rest belong to the nine faults of the demo, or
+// seldom reach the situation that they test. In the nightly run, each gets at least 128.
 var moreSeeds = map[string]int{
 	"generated-calm": 160, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
 	"generated-interruptions": 140, "generated-recovery": 160, "generated-queue": 80, "generated-messages": 640,

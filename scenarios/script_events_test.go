@@ -117,7 +117,7 @@ func matters(event core.Event) bool {
 		fact.Extended, fact.Stuck, fact.Adopted, fact.Displaced:
 		return true
 	case fact.Leaving:
-		return f.Waits != "the manager" // When that begins and ends depends on the heartbeats.
+		return f.Waits != "the manager" // When this wait begins and ends depends on the heartbeats.
 	case fact.PushHeld:
 		return f.Windows > 0
 	}

@@ -40,7 +40,7 @@ func TestScripts(t *testing.T) {
 }
 
 // A script fails if it breaks an invariant, even if its output is as expected.
-func TestScriptIsHeldToTheInvariants(t *testing.T) {
+func TestScriptIsCheckedByTheInvariants(t *testing.T) {
 	for name, twice := range map[string]bool{"honest": false, "lies": true} {
 		t.Run(name, func(t *testing.T) {
 			move := fact.WorkflowMoved{
@@ -98,7 +98,7 @@ type play struct {
 	verbs    map[string]verb
 	commands chan *datadriven.TestData
 	answers  chan string
-	over     chan struct{} // outcome is set
+	over     chan struct{} // closed once outcome is set
 	outcome  explore.Outcome
 }
 
@@ -162,7 +162,7 @@ func (p *play) cluster(t *testing.T, d *datadriven.TestData) string {
 	if gates != 1 {
 		d.Fatalf(t, "cluster: gates is %d, must be 1", gates)
 	}
-	if disks > 0 { // of the gate, which keeps its jobs there
+	if disks > 0 { // the gate keeps its jobs on a disk
 		shape.Disk, shape.Worker = &memory.Faults{}, patientWorker
 	}
 	shape.Cores = uint32(cores)

@@ -101,7 +101,7 @@ func gatesPause() *Scenario {
 	}
 }
 
-// onlyGates targets three gates.
+// onlyGates aims faults at the three gates only.
 func onlyGates(intensity int) func(f *sim.Faults) {
 	return func(f *sim.Faults) {
 		targetNodes(f, topo.GateNumber(0), topo.GateNumber(1), topo.GateNumber(2))

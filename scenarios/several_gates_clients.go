@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// clientsOfThreeGates is a cluster with three gates, whose clients begin with different ones.
+// clientsOfThreeGates is a cluster with three gates, whose clients first connect to different gates.
 func clientsOfThreeGates(clients int) Shape {
 	shape := threeGates(1)
 	shape.Clients, shape.Cores = clients, 4
@@ -65,7 +65,7 @@ func (s *Stage) submitSame(env core.Env, c *client.Client, jobs map[string]strin
 	s.awaitCompleted(env, session)
 }
 
-// failLeader has the gate that leads fail soon, for a few seconds.
+// failLeader makes the leading gate fail soon, for a few seconds.
 func (s *Stage) failLeader(env core.Env, label string) {
 	s.sleep(env, check.Draw(s.Run, label+": the gate fails after", 2*time.Millisecond, 0, time.Millisecond,
 		3*time.Millisecond, 5*time.Millisecond, 10*time.Millisecond, 30*time.Millisecond))

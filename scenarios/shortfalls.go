@@ -57,7 +57,8 @@ func unknownEngine() *Scenario {
 	}
 }
 
-// lastEntriesAreLost has a manager state that an attempt has completed, and correct that after the gate has closed it.
+// lastEntriesAreLost makes a manager report an attempt as completed, and correct that report after the gate has closed
+// the attempt.
 func lastEntriesAreLost() *Scenario {
 	return &Scenario{
 		ID: "last-entries-are-lost", Family: shortfallFamily, InWorld: true, Usual: true,

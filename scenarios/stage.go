@@ -26,7 +26,7 @@ type Stage struct {
 	Run     *check.Run
 	Shape   Shape
 	Host    Host
-	World   *sim.World // nil over TCP; what only a simulation can do is skipped then
+	World   *sim.World // nil over TCP, where the steps that need a simulation are skipped
 	Truth   *Truth
 	audit   *invariant.Audit
 	cluster *harness.Cluster

@@ -19,7 +19,7 @@ import (
 // submission returns the scenarios of jobs on their way into the gate and out to the managers.
 func submission() []*Scenario { return []*Scenario{sameKey(), dispatchAgain()} }
 
-// sameKey causes a storm of retries: every late or lost answer leads to another attempt.
+// sameKey causes a storm of retries: every late or lost response leads to another attempt.
 func sameKey() *Scenario {
 	return &Scenario{
 		ID: "same-key", Family: "idempotent submission and retry storms",
@@ -86,7 +86,7 @@ func (s *Stage) submitOnce(env core.Env, c *client.Client, spec protocol.JobSpec
 	s.await(env, c.Follow(job), longEnough)
 }
 
-// dispatchAgain makes the gate retry its dispatches soon, often while an earlier answer is in transit.
+// dispatchAgain makes the gate retry its dispatches soon, often while an earlier response is in transit.
 func dispatchAgain() *Scenario {
 	return &Scenario{
 		ID: "dispatch-again", Family: "dispatch and retry",

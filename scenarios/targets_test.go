@@ -22,7 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// impossible lists the events that a call cannot meet, by its function and its callee.
+// impossible lists the events that can never happen during a call, keyed by the calling function and the callee.
 var impossible = map[string][]intercept.Event{
 	// These run only after the stop. The client's context ends after that wait.
 	"client.leave Wait":    {intercept.Stop, intercept.Cancellation},
@@ -105,8 +105,8 @@ func eachCall(p *packages.Package, yield func(in string, call *ast.CallExpr, cal
 	}
 }
 
-// eventsOf returns what a call must meet. A call blocks if it passes a context to code outside the roles, other than to
-// derive something from it.
+// eventsOf returns the events that some run must inject during a call. A call counts as blocking if it passes a context
+// to code outside the roles, other than to derive something from it.
 func eventsOf(call *ast.CallExpr, callee *types.Func) []intercept.Event {
 	name, parameters := callee.Name(), callee.Signature().Params()
 	switch {

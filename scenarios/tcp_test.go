@@ -111,14 +111,14 @@ func (m *machine) Address(name string) string {
 	return m.ports[name]
 }
 
-// Nodes listen on their ports only later, and again after a restart. These ports are below those that systems choose
-// for connections, and no two nodes of this process have the same.
+// Nodes listen on their ports only later, and again after a restart. So these ports are below the range of ephemeral
+// ports, and no two nodes of this process share a port.
 const (
 	firstPort = 10_000
 	portCount = 20_000
 )
 
-// Each process begins at another port.
+// Each process begins at a different port.
 var (
 	randomPort  = rand.Uint32N(portCount)
 	portsChosen atomic.Uint32

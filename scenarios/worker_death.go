@@ -159,7 +159,7 @@ func sameNameTwice() *Scenario {
 				s.Host.Boot("w-other", func(env core.Env) {
 					s.cluster.RunWorker(env, 0, "w-other", topo.Worker(0, 0))
 				})
-				if s.World != nil { // as if both had one configuration: answers go by connection, not by name
+				if s.World != nil { // as if both had one configuration: responses are routed by connection, not by name
 					s.World.SetPeerName(s.World.Node("w-other"), topo.Worker(0, 0))
 				}
 				s.await(env, session, longEnough)

@@ -65,7 +65,7 @@ func (h *bareHeap) Pop() any {
 	return last
 }
 
-// plainHeap is the same written by hand, without interfaces: the comparison that matters.
+// plainHeap is the same heap written by hand, without interfaces. It is the faster and so the more relevant baseline.
 type plainHeap []item
 
 func (h *plainHeap) push(it item) {
@@ -138,7 +138,7 @@ func benchHeap(b *testing.B, n int, push func(item), pop func() item) {
 func BenchmarkSynctest(b *testing.B) {
 	for _, n := range crowds {
 		b.Run(fmt.Sprintf("tasks=%d", n), func(b *testing.B) {
-			program := func(*testing.T) { // its clock is the bubble's: it must not touch b's timer
+			program := func(*testing.T) { // it runs on the fake clock of synctest, so it must not touch b's timer
 				for i := range n {
 					go func() {
 						sleeps := naps(i)

@@ -39,7 +39,7 @@ func textOf(t *testing.T, answers map[string]int, faults Faults) map[string]stri
 	return texts
 }
 
-func TestWordsSayWhatWasDecidedAndAboutWhom(t *testing.T) {
+func TestChoiceDescriptionsNameTheDecisionAndItsSubject(t *testing.T) {
 	faults := Faults{Kinds: []FaultKind{FaultPartition}, Until: 50 * time.Second}
 	on, episode := "config nemesis/partition/on 0", "fault nemesis/partition/episode 2"
 	texts := textOf(t, map[string]int{

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/detector"
 )
 
-// steadyClock is the monotonic clock of one incarnation. It starts at a virtual time, and may run fast or slow.
+// steadyClock is the monotonic clock of one incarnation of a node. It starts at a virtual time, and may run fast or
+// slow.
 type steadyClock struct {
 	base  core.Instant  // the clock's reading at the virtual time in the field at
 	at    time.Duration // the virtual time at which the clock showed base

@@ -12,7 +12,7 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-func TestSteadyClockNeverFallsAndTimersAreExact(t *testing.T) {
+func TestMonotonicClockNeverGoesBackAndTimersAreExact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Duration(rapid.Int64Range(0, int64(time.Hour)).Draw(t, "boot"))
 		clock := steadyClock{at: now, drift: rapid.Int64Range(-MaxDrift, MaxDrift).Draw(t, "drift")}
@@ -47,7 +47,7 @@ func TestClockThatRunsFastWakesEarly(t *testing.T) {
 	})
 }
 
-func TestDriftThatChangesMovesWhatWaits(t *testing.T) {
+func TestChangingTheDriftReschedulesTimers(t *testing.T) {
 	for _, ppm := range []int64{MaxDrift, -MaxDrift} {
 		var slept, ranOut, waited time.Duration
 		w := NewWorld(Config{Stalls: Quiet()})

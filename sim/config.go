@@ -25,14 +25,13 @@ type Config struct {
 	// WorkloadBound is the longest time for which a workload task may wait, other than in Sleep; 0 means 10 min.
 	WorkloadBound time.Duration
 	// Limit is the virtual time after which a run with a workload fails and any other run ends; 0 means 24 h. A run
-	// without a Limit fails earlier if no workload task gets anywhere (KeyStuck): for an hour of virtual time and a
-	// million steps none begins, ends, is notified or receives a message, and nothing is still to come that was
-	// planned long ago, such as the end of a fault, of a long Sleep or of a timeout, or what World.After does. A client
-	// that gets replies, but is never served, is not recognized: for such tests set Limit to a little more than a run
-	// takes.
+	// without a Limit fails earlier if no workload task makes progress (KeyStuck). That means that for an hour of
+	// virtual time and a million steps, no workload task begins, ends, is notified or receives a message, and that
+	// nothing scheduled long ago is still pending, such as the end of a fault, of a long Sleep or of a timeout, or a
+	// callback of World.After. A client that gets replies, but is never served, is not recognized: for such tests set
+	// Limit to a little more than a run takes.
 	Limit time.Duration
-	// StepLimit is the longest time that one step may take on the real clock before the World is given up; 0
-	// means 5 s.
+	// StepLimit is the longest real time that one step may take before the World is aborted; 0 means 5 s.
 	StepLimit time.Duration
 	// Start is the time of day at which the run begins; zero means 2026-01-01 00:00 UTC.
 	Start time.Time
@@ -45,10 +44,10 @@ type Config struct {
 	// nothing is drawn, so that a run with known timing keeps it.
 	Rare string
 
-	// AllowNative lets a run depend on what no seed controls. By default a run fails if a goroutine that is no task
+	// AllowNative lets a run depend on what no seed controls. By default a run fails if a goroutine other than a task
 	// calls the Env, or if a task waits under a deadline of the machine's clock. Package simtest also fails a test that
-	// depends on real timers, on time.Now, or on goroutines that nobody awaits. Code that changes nothing that the
-	// tasks do, such as the goroutine of a logger, needs no option.
+	// depends on real timers, on time.Now, or on goroutines that nobody awaits. Code that does not affect the tasks,
+	// such as the goroutine of a logger, needs no option.
 	AllowNative bool
 
 	// CheckPublished fails the run if a value changes after core.Publish. It reads each such value twice, and watches
@@ -58,7 +57,7 @@ type Config struct {
 	// that then sends a message, notes a fact, notifies or starts a task, or sets an earlier timer has missed a
 	// wake-up, and fails the run.
 	SpuriousWakeUps bool
-	// IgnoreRules has core.NewRules return nil, as in production. It is for benchmarks and very large runs.
+	// IgnoreRules makes core.NewRules return nil, as in production. It is for benchmarks and very large runs.
 	IgnoreRules bool
 
 	// Under go test -race on Linux, a run fails if two tasks access the same memory, one of them writes, and nothing
@@ -66,9 +65,10 @@ type Config struct {
 	// see Unwatched. Such Worlds run one at a time, and the process uses one core meanwhile. IgnoreDataRaces turns that
 	// off.
 	IgnoreDataRaces bool
-	// DataRaces makes that search stricter. Races in test files count, too, unless IsTestCode is set, and a pass says
-	// so if -race was missing. With or without -race, half of the runs also switch tasks after Env.Go, in Put, Take and
-	// TryTake of a core.Mailbox, and before the locks of package rpc. Do not hold a sync.Mutex there.
+	// DataRaces makes the search for data races stricter. Races in test files count, too, unless IsTestCode is set, and
+	// a passing test says so if -race was missing. With or without -race, half of the runs also switch tasks after
+	// Env.Go, in Put, Take and TryTake of a core.Mailbox, and before the locks of package rpc. Do not hold a sync.Mutex
+	// across these calls.
 	DataRaces bool
 	// IsTestCode names the files that may share memory freely, by their paths in their module; nil means the _test.go
 	// files, or none with DataRaces. A data race is ignored if both of its lines are in such files.
@@ -77,17 +77,17 @@ type Config struct {
 	// has shared memory in a run; see Unchecked.SharedAt. Until then, their races in the code under test are found.
 	IsTestCode func(file string) bool
 
-	// UnwindCrashed runs the deferred calls of a crashed node's tasks right after the crash. By default such
-	// a task stops where it is, and its deferred calls run after the end of the run, because a power failure
-	// leaves no time for them. Until then the memory of crashed nodes is kept. UnwindCrashed frees it, for
-	// long runs with many crashes; a test must then not hold anything that deferred calls change.
+	// UnwindCrashed runs the deferred calls of a crashed node's tasks right after the crash. By default such a task
+	// stops where it is, and its deferred calls run after the end of the run, because a power failure leaves no time
+	// for them. Until then the memory of crashed nodes is kept. UnwindCrashed frees it, for long runs with many
+	// crashes; a test must then not rely on any state that deferred calls change.
 	UnwindCrashed bool
 
 	// KeepTasks leaves tasks that have not ended as they are when Run returns, until World.Close. A test can
 	// then inspect what it shares with them before their deferred calls change it.
 	KeepTasks bool
 
-	// Blocked, if set, is called by Run when a task blocks natively and the World is given up. It need not
+	// Blocked, if set, is called by Run when a task blocks outside the simulator and the World is aborted. It need not
 	// return; if it does, Run returns the Failure.
 	Blocked func(*Failure)
 
@@ -138,7 +138,7 @@ func (c Config) withDefaults() Config {
 	if c.Start.IsZero() {
 		c.Start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	}
-	c.Start = c.Start.Round(0).UTC() // no monotonic part
+	c.Start = c.Start.Round(0).UTC() // strips the monotonic clock reading
 	return c
 }
 

@@ -11,17 +11,18 @@ import (
 // accesses, so it misses conflicts between tasks that share memory without a lock or a Signal. For memory under a lock,
 // recording Lock and Unlock is enough: no other task accesses that memory in between.
 
-// Things that all tasks of a World share. Each lock, Signal and home has its own bit, as long as there are enough.
+// Resources that all tasks of a World share. Each lock, Signal, disk and node gets its own bit, as long as there are
+// enough bits.
 const (
 	touchedNotes   choice.Touched = 1 << 63
 	touchedNetwork choice.Touched = 1 << 62
 	touchedBits                   = 62
 )
 
-// touch records that the current step depends on the things, or changes them.
+// touch records that the current step reads or changes some shared resources.
 func (w *World) touch(things choice.Touched) { w.readyQueue.touched |= things }
 
-// resourceBit returns the bit of a thing, and assigns it on first use; two things may share a bit.
+// resourceBit returns the bit of a resource, and assigns it on first use; two resources may share a bit.
 func (w *World) resourceBit(known *choice.Touched) choice.Touched {
 	if *known == 0 {
 		*known = 1 << (w.resources % touchedBits)

@@ -20,7 +20,7 @@ type simContext struct {
 	ended        detector.Edge
 	env          *env
 	parent       context.Context
-	simParent    *simContext // the parent, or the simContext that it adds values to; nil if there is none
+	simParent    *simContext // the parent, or the simContext that the parent adds values to; nil if there is none
 	needsPolling bool        // the context may end without the World noticing
 	children     []*simContext
 	index        int // this context's index in simParent.children
@@ -150,7 +150,8 @@ func endCause(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// acquireEnd orders the running task after the one that has ended the context, if it has ended.
+// acquireEnd tells the race detector that the running task follows the task that has ended the context, if it has
+// ended.
 func (c *simContext) acquireEnd() {
 	if !detector.Built {
 		return

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// TestEnvKeepsTheContract runs the suite that every environment passes, under many schedules: default ones,
-// ones with stalls and spread latencies, and ones in which a nemesis delays tasks and messages. The checks
+// TestEnvKeepsTheContract runs the suite that every environment passes, under many schedules: default schedules,
+// schedules with stalls and varying latencies, and schedules in which a nemesis delays tasks and messages. The checks
 // themselves request faults that lose messages.
 func TestEnvKeepsTheContract(t *testing.T) {
 	t.Run("quiet", func(t *testing.T) { envtest.Run(t, simulated{seeds: 1, stalls: Quiet()}) })
@@ -29,7 +29,7 @@ func TestEnvKeepsTheContract(t *testing.T) {
 type simulated struct {
 	seeds  uint64
 	stalls StallWeights
-	faults []FaultKind // that disturb every node, from the beginning
+	faults []FaultKind // the faults that disturb every node, from the beginning
 }
 
 // Cannot returns nil: all abilities are available here.
@@ -97,8 +97,8 @@ func (c control) Stop(env core.Env, node string) {
 	c.Crash(env, node)
 }
 
-// Crash first waits, because the checks count the tasks that have started: one that has not started leaves no
-// trace of its end.
+// Crash first waits, because the checks count the tasks that have ended, and a task that has not started yet would
+// leave no sign of its end.
 func (c control) Crash(env core.Env, node string) {
 	_ = env.Sleep(env.Context(), time.Second)
 	c.world.Node(node).Crash()

@@ -92,7 +92,7 @@ func (w *World) checkAbandoned() {
 	}
 }
 
-// unwindAbandoned ends the abandoned tasks, and those that their deferred calls abandon.
+// unwindAbandoned ends the abandoned tasks, including any tasks that their deferred calls abandon.
 func (w *World) unwindAbandoned() {
 	for len(w.abandoned) > 0 {
 		abandoned := w.abandoned

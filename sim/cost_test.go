@@ -43,14 +43,14 @@ func TestAFileThatShrinksAndGrowsHasZeros(t *testing.T) {
 	require.Equal(t, map[string]string{"a": "a\x00\x00"}, files)
 }
 
-// A write that extends a file takes the free room from this sum, and does not look at the other files.
+// A write that extends a file computes the free space from the sum of the file sizes, without visiting the other files.
 func TestADiskKeepsTheSumOfItsFiles(t *testing.T) {
 	for seed := range uint64(30) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		d := NewWorld(Config{Chooser: choice.NewSeeded(seed)}).AddNode("a", nil).Disk()
 		require.NoError(t, d.Configure(DiskConfig{Capacity: 3000}))
 		name := func() string { return string(rune('a' + random.IntN(3))) }
-		var open []core.File // some of them are removed or replaced
+		var open []core.File // some of these files are removed or replaced while they are open
 		create := func() {
 			file, err := d.Create(name())
 			require.NoError(t, err)
@@ -89,7 +89,7 @@ func TestAWaitForALockFormatsNoText(t *testing.T) {
 	require.Zero(t, testing.AllocsPerRun(10, func() { _ = lockCycle(waiter) }))
 }
 
-func TestATurnOfALockTakesFewStepsHoweverManyWait(t *testing.T) {
+func TestLockHandoverTakesFewStepsWithManyWaiters(t *testing.T) {
 	stepsPerTurn := func(chooser choice.Chooser, tasks int) int {
 		w := NewWorld(Config{Chooser: chooser})
 		turns := 0

@@ -24,10 +24,10 @@ type scriptOrder struct {
 	early     detector.Edge
 	isOrdered bool
 	sharedAt  string // the line of the race that has set isOrdered; empty if the scripts were ordered from the start
-	count     int    // of the scripts that have started
+	count     int    // the number of scripts that have started
 }
 
-// isScript reports whether a task is a script. o is nil for a goroutine that is no task.
+// isScript reports whether a task is a script. o is nil for a goroutine that is not a task.
 func (r *raceWatch) isScript(o *origin) bool {
 	return r.world.config.IsTestCode != nil && o != nil && (o.task.workload || o.byTestCode)
 }
@@ -42,8 +42,8 @@ func (r *raceWatch) isCalledByTestCode() bool {
 	return r.world.config.IsTestCode(file)
 }
 
-// sharingOfTest returns the line of test code that excuses a data race, or "". Either both lines are test code, or one
-// is and both tasks are scripts.
+// sharingOfTest returns the line of test code that excuses a data race, or "". A race is excused if both of its lines
+// are test code, or if one line is test code and both tasks are scripts.
 func (r *raceWatch) sharingOfTest(earlier, later access) string {
 	isTestCode := r.world.config.IsTestCode
 	if isTestCode == nil {
@@ -89,7 +89,8 @@ func (r *raceWatch) noteScriptStep(t *task) {
 	}
 }
 
-// hidingLine returns the line from which on races between scripts were hidden, or "" if the run has only one script.
+// hidingLine returns the line of the race after which races between scripts were hidden, or "" if the run has only one
+// script.
 func (s *scriptOrder) hidingLine() string {
 	if s.count < 2 {
 		return ""

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/source"
 )
 
-// A report shows at most these numbers of calls and of parents for each access.
+// The maximum numbers of calls and of parent tasks that a report shows for each access.
 const (
 	maxRaceCalls   = 8
 	maxRaceParents = 3
@@ -46,7 +46,7 @@ func (r *raceWatch) judgeReports() {
 // access is one side of a data race. Its stack lacks the calls that run the task.
 type access struct {
 	detector.Access
-	origin *origin // nil if the goroutine is no task
+	origin *origin // nil if the goroutine is not a task
 }
 
 func (r *raceWatch) accessOf(a detector.Access) access {

@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// everything uses all of the kernel at once: locks, signals, contexts, messages, clocks, crashes and pauses.
+// everything returns a World that uses all features of the simulator at once: locks, signals, contexts, messages,
+// clocks, crashes and pauses.
 func everything(config Config, extra func(env core.Env)) *World {
 	w := NewWorld(config)
 	server := w.AddNode("server", serve)

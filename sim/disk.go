@@ -16,7 +16,7 @@ import (
 //
 // When the node crashes, the run decides what becomes of everything that was not synced: all of it stays for now, as
 // when only the process dies; all of it is lost; or each write is kept, lost, or kept in part, by sectors of 512 bytes.
-// A node that exits loses nothing yet. Each lost write is a choice of its own, so that a shrunk failure lists those
+// A node that exits loses nothing yet. Each lost write is a separate choice, so that a shrunk failure lists the writes
 // that matter.
 //
 // Its methods may also be called outside the nodes' tasks, to prepare a disk or to look at it. They then take no time,
@@ -77,7 +77,7 @@ func (n *Node) Disk() *Disk {
 	return n.disk
 }
 
-// DiskOf returns the disk of the simulated node whose Env this is. A program takes a core.Disk; only the boot function
+// DiskOf returns the disk of the simulated node that owns an Env. A program takes a core.Disk; only the boot function
 // of a test calls DiskOf.
 func DiskOf(of core.Env) *Disk {
 	e, ok := of.(*env)
@@ -208,7 +208,7 @@ func (d *Disk) latency(configured Latency) Latency {
 	return configured
 }
 
-// restoreSpeed ends the slowness of the disk: calls under way then take no longer than one that begins now.
+// restoreSpeed ends the slowness of the disk: calls in progress then take no longer than a call that begins now.
 func (d *Disk) restoreSpeed() {
 	d.slow = 0
 	w := d.node.world

@@ -2,8 +2,8 @@ package sim
 
 import "slices"
 
-// sector is never changed once a content has it. So a file, its durable version and its unsynced writes share their
-// sectors, and each byte is in memory once.
+// sector is one sector of a file. It is immutable once it is part of a content. So a file, its durable version and its
+// unsynced writes share their sectors, and each byte is in memory once.
 type sector [sectorSize]byte
 
 var zeroSector = new(sector)
@@ -69,7 +69,7 @@ func (c *content) paste(first int, part content) {
 	end, whole := first*sectorSize+part.size, part.sectors
 	if end >= c.size {
 		c.resize(end)
-	} else if tail := part.size % sectorSize; tail > 0 { // The content keeps its bytes behind the part.
+	} else if tail := part.size % sectorSize; tail > 0 { // The content keeps its own bytes after the end of the part.
 		last := len(whole) - 1
 		copy(c.edit(first+last), whole[last][:tail])
 		whole = whole[:last]

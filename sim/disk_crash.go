@@ -188,7 +188,7 @@ func (w diskWrite) describeLoss(name string) func(outcome int) string {
 	}
 }
 
-// cut decides where a write of several sectors is cut: behind its first sector, or later.
+// cut decides where a write of several sectors is torn: after its first sector, or later.
 func (d *Disk) cut(name string, w diskWrite) int {
 	return 1 + d.choose("cuts of "+name, func(later int) string {
 		return fmt.Sprintf("cuts the write behind %d sectors", 1+later)

@@ -15,7 +15,7 @@ type inode struct {
 	data   content     // the content that processes read
 	stored content     // the durable content, which is left if a crash loses all unsynced writes
 	writes []diskWrite // the writes that are not durable yet, the oldest first
-	made   uint64      // writes so far
+	made   uint64      // the number of writes so far
 	named  bool        // processes see it under a name, so it counts in directory.used
 }
 

@@ -16,8 +16,8 @@ type directory struct {
 	now     map[string]*inode // the names that processes see
 	stored  map[string]*inode // the durable names, which are left if a crash loses all unsynced changes
 	changes []nameChange      // the changes that are not durable yet, the oldest first
-	made    uint64            // changes so far
-	used    int64             // bytes in the files of now
+	made    uint64            // the number of changes so far
+	used    int64             // the total size of the files in the map now
 }
 
 // nameChange removes one name (from) and creates another (to); either may be empty.
@@ -50,7 +50,7 @@ func (d *directory) change(c nameChange) {
 	d.changes = append(d.changes, c)
 }
 
-// setNamed records whether a file, which may be nil, has a name. No file has two.
+// setNamed records whether a file, which may be nil, has a name. A file never has two names.
 func (d *directory) setNamed(file *inode, named bool) {
 	if file == nil || file.named == named {
 		return
@@ -63,7 +63,7 @@ func (d *directory) setNamed(file *inode, named bool) {
 	}
 }
 
-// revert returns to the durable names and contents. files must have every file that has a name now, or a durable one.
+// revert returns to the durable names and contents. files must include every file that has a current or a durable name.
 func (d *directory) revert(files []namedInode) {
 	for _, f := range files {
 		d.setNamed(f.inode, false)
@@ -75,7 +75,7 @@ func (d *directory) revert(files []namedInode) {
 	}
 }
 
-// store stores the first n changes that are not stored.
+// store makes the first n unsynced changes durable.
 func (d *directory) store(n int) {
 	for _, c := range d.changes[:n] {
 		c.apply(d.stored)
@@ -83,7 +83,7 @@ func (d *directory) store(n int) {
 	d.changes = slices.Clone(d.changes[n:])
 }
 
-// until returns how many of the changes that are not stored have at most this number.
+// until returns how many of the unsynced changes have at most this number.
 func (d *directory) until(number uint64) int {
 	n := slices.IndexFunc(d.changes, func(c nameChange) bool { return c.number > number })
 	if n < 0 {

@@ -153,7 +153,7 @@ func TestACrashShowsWhatAMissingSyncCanDo(t *testing.T) {
 	}
 }
 
-// After a Sync that failed, a later one that succeeds proves nothing about the earlier write.
+// After a failed Sync, a later successful Sync proves nothing about the earlier write.
 func TestASyncAfterAFailedOneStoresOnlyWhatIsNew(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(50) {
@@ -228,7 +228,7 @@ func TestDiskConfigIsChecked(t *testing.T) {
 
 func TestCallsOfASlowDiskEndSoonAfterItRecovers(t *testing.T) {
 	const longest = 10 * ms
-	late := 0 // calls that the disk recovered from
+	late := 0 // calls during which the disk recovered
 	seeds(t, 20, func(seed uint64) {
 		alone(t, seed, func(w *World, env core.Env) {
 			disk := DiskOf(env)

@@ -32,13 +32,13 @@
 // five seconds on the real clock (Config.StepLimit) a watchdog gives up the World, and Run returns a Failure
 // that names the task.
 //
-// A run also fails if a goroutine that is no task calls the Env, if a task waits under a deadline of the machine's
+// A run also fails if a goroutine other than a task calls the Env, if a task waits under a deadline of the machine's
 // clock, and under go test -race for a data race between its tasks.
 //
 // sim does not promise the same trace from another build of the program. On another architecture, the
 // trace is the same unless the program's own floating-point results differ there.
 //
-// # For those who change it
+// # Notes for contributors
 //
 // Under -race, the goroutines of a World are hidden from the detector except while they run a task's own code. Locks,
 // signals, contexts and Go announce their order by a detector.Edge. A report whose access lies within a call of package

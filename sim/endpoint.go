@@ -16,7 +16,7 @@ type endpoint struct {
 	env    *env
 	node   *Node
 	host   *host
-	boots  int    // of host, when the endpoint was opened
+	boots  int    // the number of boots of host when the endpoint was opened
 	kind   string // "tcp" or "udp"
 	addr   core.Address
 	name   string // the name that it gives to peers: the node's name, unless SetPeerName changed it
@@ -27,9 +27,9 @@ type endpoint struct {
 	notifier notifier // notified at each delivery
 
 	peers   *peers.Table[*conn]
-	routes  map[core.Address]*peer        // the peer that answered at a dialled address
+	routes  map[core.Address]*peer        // the peer that responded at a dialled address
 	inOrder []*conn                       // all connections in the order in which they were made, attached or not
-	dials   map[core.Address]*dial        // in progress
+	dials   map[core.Address]*dial        // the dials in progress
 	replies map[core.Address]core.Address // "udp": the origin of the last datagram from each node name
 
 	// Only a realistic network uses these.

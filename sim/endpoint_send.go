@@ -45,10 +45,11 @@ func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message, fault sen
 	return &core.SendError{To: to, Cause: errReset}
 }
 
-// resetIfRebooted is called after a send on a broken connection. A machine that has rebooted since it was made does not
-// know the connection, and responds with a reset.
+// resetIfRebooted is called after a send on a broken connection. A machine that has rebooted since the connection was
+// made does not know it, and responds with a reset.
 //
-// A search always draws the reset. It is a choice so that a failure file without it keeps its run.
+// A search always draws the reset. It is a recorded choice only so that a failure file without that choice still
+// replays the same run.
 func (e *conn) resetIfRebooted() {
 	peer, l := e.other.endpoint, e.link
 	now := peer.node.host

@@ -86,7 +86,7 @@ func (e *env) checkAlive() {
 	}
 }
 
-// panicOutsideTask reports a call of a method that blocks from where nothing can block.
+// panicOutsideTask panics because a blocking method was called from a place that cannot block.
 func (e *env) panicOutsideTask(t *task) {
 	if t == nil {
 		panic(fmt.Sprintf("sim: the environment of %s was asked to wait outside its tasks; a goroutine that a "+

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// t stands for the parameter of a test function. An Example has none, so TestExample runs this one.
+// t stands for the parameter of a test function. An Example has no such parameter, so TestExample runs the Example.
 var t *testing.T
 
 func TestExample(test *testing.T) {
@@ -21,8 +21,9 @@ func TestExample(test *testing.T) {
 	Example()
 }
 
-// This is the body of an ordinary test with the parameter t. Two nodes each add one to a number that ann keeps. If they
-// read it with "get" and then write it, one of the schedules lets both read first, and an update is lost.
+// This is the body of an ordinary test with the parameter t. Two nodes each add one to a number that the node ann
+// keeps. If they read it with "get" and then write it, one of the schedules lets both read first, and an update is
+// lost.
 func Example() {
 	simtest.Check(t, func(r *check.Run) {
 		world, number := r.World(sim.Config{}), 0
@@ -39,7 +40,7 @@ func Example() {
 	})
 }
 
-// keep answers requests: "get" reads the number, "add" adds one to it, and a number replaces it.
+// keep serves requests: "get" reads the number, "add" adds one to it, and a number replaces it.
 func keep(env core.Env, number *int) {
 	endpoint, err := env.Listen("tcp", "ann:1")
 	for err == nil {
@@ -56,7 +57,7 @@ func keep(env core.Env, number *int) {
 	}
 }
 
-// call sends a request to ann, until a send succeeds, and returns the answer.
+// call sends a request to ann, until a send succeeds, and returns the response.
 func call(env core.Env, endpoint core.Endpoint, request string) int {
 	for endpoint.Send(env.Context(), "ann:1", core.Message{Body: []byte(request)}) != nil {
 		_ = env.Sleep(env.Context(), 10*time.Millisecond) // ann has not booted yet

@@ -23,8 +23,8 @@ type Failure struct {
 	// Functions names the two functions of a data race. Unlike the lines in its Key, they outlast most edits.
 	Functions string
 
-	// Blocked is set if a task blocks natively, or another goroutine calls the Env. The World was given up, and nothing
-	// else of it can be read.
+	// Blocked is set if a task blocks outside the simulator, or a goroutine other than a task calls the Env. The World
+	// was aborted, and none of its other state may be read.
 	Blocked bool
 }
 
@@ -41,16 +41,16 @@ const (
 	KeyLockCycle = "lock cycle"      // tasks wait for each other's locks
 	KeyParked    = "workload parked" // a workload task waits longer than Config.WorkloadBound
 	KeyLivelock  = "livelock"        // a million steps without progress of virtual time
-	KeyStuck     = "no progress"     // no workload task gets anywhere; Step, At and Event say since when
+	KeyStuck     = "no progress"     // no workload task makes progress; Step, At and Event say since when
 	KeyLimit     = "time limit"      // Config.Limit was exceeded
 	KeyBlocked   = "blocked: "       // a step lasts longer than Config.StepLimit
-	KeyDataRace  = "data race at "   // followed by two lines; see Config.IgnoreDataRaces
+	KeyDataRace  = "data race at "   // followed by two source lines; see Config.IgnoreDataRaces
 
-	// These are followed by a line; see Config.AllowNative.
+	// These keys are followed by a source line; see Config.AllowNative.
 
-	KeyNoTask       = "no task at "       // a goroutine that is no task has called the Env
+	KeyNoTask       = "no task at "       // a goroutine that is not a task has called the Env
 	KeyRealDeadline = "real deadline at " // a task waits under a deadline of the machine's clock
-	KeyRealTimer    = "real timer at "    // a task waits for a timer of that clock; only a probe of simtest sees it
+	KeyRealTimer    = "real timer at "    // a task waits for a real timer; only simtest's probe runs see it
 )
 
 // Fail reports that a requirement does not hold. Only the first failure counts; the run ends after this step.

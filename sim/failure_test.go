@@ -212,7 +212,7 @@ func TestTheRunEndsAfterTheStepThatFailed(t *testing.T) {
 	require.False(t, after)
 }
 
-func TestWorldThatIsMadeWrongFailsAtRun(t *testing.T) {
+func TestMisconfiguredWorldFailsAtRun(t *testing.T) {
 	boot := func(core.Env) {}
 	for name, make := range map[string]func() *World{
 		"Limit":         func() *World { return NewWorld(Config{Limit: -1}) },
@@ -288,7 +288,7 @@ func TestTaskThatIsUnwoundCannotFailTheRun(t *testing.T) {
 	require.Nil(t, w.Run())
 }
 
-func TestTimeoutBeyondTheEndOfTimeIsNone(t *testing.T) {
+func TestOverflowingTimeoutNeverExpires(t *testing.T) {
 	failure := failing(t, Config{}, func(w *World, env core.Env) {
 		env.Yield("later")
 		_ = env.Sleep(env.Context(), 1)

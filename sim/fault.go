@@ -9,12 +9,13 @@ import (
 // FaultKind is a kind of fault that the nemesis injects.
 type FaultKind uint8
 
-// The kinds. One of four strengths is drawn per run and kind; place, time and duration are drawn per episode.
-// "A link" is one direction or both directions between two nodes, all links of a node, or all links.
+// The kinds. One of four strengths is drawn per run and kind; place, time and duration are drawn per episode. "A link"
+// is one direction or both directions between two nodes, all links of a node, or all links.
 //
 // An episode of FaultCrash or FaultPowerCut may come before its drawn time: just before or after a call that changes a
-// disk, preferably a rare one, or just after a send. An episode of FaultFailingDisk may likewise begin with a failed
-// sync. The next crashes then hit that node: perhaps one that ends only its process, and later one that cuts its power.
+// disk, preferably a call that is seldom made, or just after a send. An episode of FaultFailingDisk may likewise begin
+// with a failed sync. The next crashes then hit that node: for example, a crash that ends only its process, and later a
+// crash that cuts its power.
 const (
 	FaultPartition        FaultKind = iota // nothing passes between a set of nodes and the others
 	FaultPartitionOneWay                   // nothing passes out of a set of nodes, or nothing into it
@@ -24,8 +25,8 @@ const (
 	FaultReorder                           // links delay 5 to 60 % of their datagrams, by up to 500 ms
 	FaultSlowLink                          // links have a long tail of latency, its median 1 to 100 ms
 	FaultNarrowLink                        // links carry no more than 1 MB/s to 10 kB/s
-	FaultHold                              // arrivals at the end of links are held, and released at the end
-	FaultCut                               // the connections between two nodes break with a lost tail
+	FaultHold                              // packets wait at the far end of links until the episode ends
+	FaultCut                               // the connections between two nodes break, and lose their last messages
 	FaultHalfOpen                          // connections break; one side considers them open until its keep-alive
 	FaultReset                             // 0.1 to 10 % of sends break the connection, with core.ErrIndefinite
 	FaultCrash                             // a node crashes, and boots again when the episode ends
@@ -91,9 +92,9 @@ type Faults struct {
 	// may affect every node, except that crashes, power cuts, stops, disk faults and FaultCore then affect none.
 	// Package simtest logs a kind in Kinds that has no target, unless Kinds lists every kind.
 	Nodes map[FaultKind][]string
-	// Core is the minimum number of the nodes named for FaultCore that stay: a quorum. The others may be lost
-	// at Until, when all else is healed: each is down for good, or cut off from all that are not lost.
-	// Required, from 1 to the number of named nodes, if there are any; World.Core returns those that stay.
+	// Core is the minimum number of the nodes named for FaultCore that survive: a quorum. The other named nodes may be
+	// lost at Until, when all other faults are healed: each is down for good, or cut off from all surviving nodes. If
+	// any nodes are named, Core must be from 1 to their number. World.Core returns the survivors.
 	Core int
 	// No fault begins before StartAfter. At Until all faults are healed and nodes that are down boot again,
 	// except for crashes for good, the nodes lost to FaultCore, and nodes that take longer to stop

@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// drawFinerSteps decides whether a run with Config.DataRaces has the further interleaving points. They make a run
-// longer, and most races do not need them.
+// drawFinerSteps decides whether a run with Config.DataRaces has the additional interleaving points that DataRaces
+// describes. They make a run longer, and most races do not need them.
 func (w *World) drawFinerSteps() {
 	// Config.Rare names the scenario, so that scenarios with the same seed draw independently.
 	s := w.stream(choice.Config, strings.TrimSpace("finer steps "+w.config.Rare))

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestLatencyQuantilesAreThoseOfTheShape(t *testing.T) {
+func TestLatencyQuantilesMatchTheShape(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		latency                 Latency

@@ -2,8 +2,7 @@ package sim
 
 import "time"
 
-// sendDatagram draws the faults of a datagram: it is lost, or held back so that later ones overtake it, or
-// sent twice.
+// sendDatagram draws the faults of a datagram: it is lost, delayed so that later datagrams overtake it, or sent twice.
 func (l *link) sendDatagram(p *packet) {
 	l.datagrams[p.class]++
 	if p.delay >= 0 {

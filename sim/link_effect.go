@@ -11,11 +11,11 @@ type effect struct {
 	shape    func(*LinkConfig) // changes the link's configuration; nil if the effect only blocks or holds
 	affected uint64            // packets that it affected
 
-	// What shape changes, to count the packets that it affects.
+	// These say what the function shape changes, so that the packets that it affects can be counted.
 	slows, narrows, loses, duplicates, reorders, resets bool
 }
 
-// begin activates an effect, on existing links and on those created later.
+// begin activates an effect, on existing links and on links that are created later.
 func (n *network) begin(e *effect) {
 	n.effects = append(n.effects, e)
 	n.refresh(e)

@@ -77,7 +77,7 @@ func TestCriticalMessageDoesNotStandBehindBulk(t *testing.T) {
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 		nap(t, env, time.Second)
 		bulk := core.Message{Class: core.Low, Body: []byte(strings.Repeat("b", 5000-headerBytes))}
-		require.NoError(t, e.Send(env.Context(), "b:7000", bulk)) // five seconds
+		require.NoError(t, e.Send(env.Context(), "b:7000", bulk)) // takes 5 s
 		require.NoError(t, e.Send(env.Context(), "b:7000", bulk))
 		nap(t, env, time.Second)
 		high := core.Message{Class: core.High, Body: []byte("high")}

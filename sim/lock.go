@@ -68,8 +68,8 @@ func (l *locker) Unlock() {
 // maxWoken is the number of waiters that an Unlock wakes at most. All but one of them take a step only to wait again.
 const maxWoken = 8
 
-// boundsWakeUps reports whether maxWoken applies. It does for each seed. It is a choice so that a stored run without
-// that choice, in which Unlock wakes all waiters, replays exactly.
+// boundsWakeUps reports whether maxWoken applies, which it does under every seed. It is a recorded choice only so that
+// a failure file without that choice, in which Unlock wakes all waiters, replays exactly.
 func (w *World) boundsWakeUps() bool {
 	if w.wakeUpsBounded == nil {
 		w.wakeUpsBounded = new(w.Chance(choice.Config, "locks wake few waiters", 1, 1))

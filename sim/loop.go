@@ -10,12 +10,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/goroutines"
 )
 
-// Run runs the World until its workload tasks have ended. Without workload tasks it runs until nothing is
-// scheduled or Config.Limit is exceeded. It returns nil if nothing failed. All nodes are then down and their
-// tasks have ended, unless Config.KeepTasks leaves that to Close. A World runs once.
+// Run runs the World until its workload tasks have ended. Without workload tasks it runs until nothing is scheduled or
+// Config.Limit is exceeded. It returns nil if nothing failed. All nodes are then down and their tasks have ended,
+// unless Config.KeepTasks leaves that to Close. A World runs once.
 //
-// When a task blocks natively, Run gives up the World and returns a Failure whose Blocked is set. The task's
-// goroutine cannot be ended and stays behind.
+// When a task blocks outside the simulator, as on a channel, Run aborts the World and returns a Failure whose Blocked
+// is set. The task's goroutine cannot be ended, and leaks.
 func (w *World) Run() *Failure {
 	if w.ran {
 		w.Fail(KeyConfig, "sim: run: a World runs once")
@@ -43,7 +43,7 @@ func (w *World) Run() *Failure {
 	return w.Failure()
 }
 
-// runLoop returns false if the World was given up.
+// runLoop returns false if the World was aborted.
 func (w *World) runLoop() bool {
 	defer w.attachProbe()()
 	if w.races != nil {
@@ -52,7 +52,7 @@ func (w *World) runLoop() bool {
 	return w.runWatched(w.loopGuarded)
 }
 
-// Returned reports whether Run has returned without giving up the World. Any goroutine may call it.
+// Returned reports whether Run has returned without aborting the World. Any goroutine may call it.
 func (w *World) Returned() bool { return w.returned.Load() }
 
 // Close ends the tasks that a World with Config.KeepTasks has left, and runs their deferred calls. It returns
@@ -73,9 +73,10 @@ func (w *World) Close() *Failure {
 	return nil
 }
 
-// runWatched calls f on new goroutines until it reports that all is done: a task that calls runtime.Goexit, as
-// FailNow does, ends the goroutine that resumed it. It returns false, with the reason in w.blocked, when the
-// watchdog gives up the World. Nothing else of it may be accessed then: the goroutine may still continue.
+// runWatched calls f on new goroutines until f reports that all is done. One goroutine is not enough, because a task
+// that calls runtime.Goexit, as FailNow does, ends the goroutine that resumed it. runWatched returns false, with the
+// reason in w.blocked, when the watchdog aborts the World. No other field of the World may be accessed then: the
+// goroutine may still continue.
 func (w *World) runWatched(f func(done chan<- bool)) bool {
 	watched := processWatchdog.add(w)
 	defer processWatchdog.remove(watched)
@@ -92,7 +93,7 @@ func (w *World) runWatched(f func(done chan<- bool)) bool {
 	return true
 }
 
-// cleanUpBlocked ends the tasks of a World that was given up, once the task that blocked has returned.
+// cleanUpBlocked ends the tasks of an aborted World, once the task that blocked has returned.
 func (w *World) cleanUpBlocked() {
 	for _, n := range w.nodes {
 		n.kill()
@@ -116,8 +117,8 @@ func (w *World) closeSpare() {
 	}
 }
 
-// loopGuarded runs the loop and reports whether the run has ended. Panics and exits of a task are handled in
-// the task; those that arrive here come from a callback, a scan or an observer.
+// loopGuarded runs the loop and reports whether the run has ended. Panics and exits of a task are handled in the task;
+// a panic or exit that arrives here comes from a callback, a scan or an observer.
 func (w *World) loopGuarded(done chan<- bool) {
 	finished := false
 	w.looping = goroutines.Self()
@@ -269,8 +270,8 @@ func (w *World) setTime(due time.Duration) {
 	w.nextCheck = min(w.nextScan, w.instantEnd)
 }
 
-// checkBounds fails the run if a workload task is parked for too long, or if none gets anywhere, and otherwise
-// schedules the next check.
+// checkBounds fails the run if a workload task is parked for too long, or if no workload task makes progress. Otherwise
+// it schedules the next check.
 func (w *World) checkBounds() {
 	w.boundAt = core.Forever
 	for _, t := range w.workloads {

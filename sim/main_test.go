@@ -26,7 +26,7 @@ func alone(t *testing.T, seed uint64, f func(w *World, env core.Env)) *World {
 	return w
 }
 
-// failing is alone for a run that must fail.
+// failing is like the function alone, for a run that must fail. It returns the failure.
 func failing(t *testing.T, config Config, f func(w *World, env core.Env)) *Failure {
 	t.Helper()
 	w := NewWorld(config)

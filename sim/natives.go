@@ -14,8 +14,8 @@ import (
 
 // This file fails a run that depends on Go's own goroutines and timers; see Config.AllowNative.
 
-// checkCaller begins each call of an Env. While the World runs, only the current task and the World's own loop may
-// make one.
+// checkCaller runs at the start of each call of an Env. While the World runs, only the current task and the World's own
+// loop may call an Env.
 //
 //go:norace
 func (w *World) checkCaller() {
@@ -26,7 +26,7 @@ func (w *World) checkCaller() {
 	}
 }
 
-// rejectCaller gives up the World, whose tasks may be running meanwhile. It neither returns nor runs the caller's
+// rejectCaller aborts the World, whose tasks may be running meanwhile. It neither returns nor runs the caller's
 // deferred calls: a task that waits for the caller would continue with a wrong result.
 //
 //go:norace
@@ -57,7 +57,7 @@ func (w *World) rejectCaller() {
 	select {}
 }
 
-// giveUp does what the watchdog does when a step takes too long. Any goroutine may call it.
+// giveUp aborts the World, as the watchdog does when a step takes too long. Any goroutine may call it.
 //
 //go:norace
 func (w *World) giveUp(f *Failure) {
@@ -88,13 +88,14 @@ func culprit(stack natives.Stack) string {
 	return "an unknown line"
 }
 
-// probeClock ties the clock of a probe's bubble to a World.
+// probeClock ties the fake clock of a probe to a World. A probe is a run in a testing/synctest bubble, which reveals
+// whether tasks depend on Go's own timers.
 type probeClock struct {
 	*natives.Bubble
 	sentinel *time.Timer // fires if the clock moves during a step, which it does only if the task is blocked
 }
 
-// attachProbe begins to watch the clock in the process of a probe, and returns the function that ends that.
+// attachProbe begins to watch the fake clock if this process runs a probe, and returns a function that stops watching.
 func (w *World) attachProbe() (detach func()) {
 	bubble := natives.Probed
 	if bubble != nil && w.config.AllowNative {
@@ -111,14 +112,14 @@ func (w *World) attachProbe() (detach func()) {
 	}
 }
 
-// tellProbe is called when the World has been given up.
+// tellProbe is called when the World has been aborted.
 func (w *World) tellProbe() {
 	if f := w.blocked; w.probe != nil && !strings.HasPrefix(f.Key, KeyBlocked) {
 		w.probe.Caught = &natives.Catch{Key: f.Key, Message: f.Message, Stack: f.Stack}
 	}
 }
 
-// advance lets the bubble's goroutines run, and its timers of the next d fire.
+// advance lets the bubble's goroutines run, and fires the bubble's timers that are due within d.
 func (c *probeClock) advance(d time.Duration) {
 	if c.Settle != nil {
 		c.Settle()
@@ -128,7 +129,8 @@ func (c *probeClock) advance(d time.Duration) {
 	}
 }
 
-// rejectWait gives up a World whose task is blocked in a bubble. If time ends that wait, it was for a timer.
+// rejectWait aborts a World whose task is blocked in a bubble. If advancing the fake clock ends the wait, the task was
+// waiting for a timer.
 func (w *World) rejectWait() {
 	f, frame := blockedIn(w, w.config.StepLimit), w.runningFrame()
 	if w.heartbeat.state.Swap(givenUp) == givenUp {

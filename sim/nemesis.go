@@ -15,7 +15,7 @@ import (
 type nemesis struct {
 	world    *World
 	faults   Faults
-	nodes    []string // nodes at the time of Inject; later ones are only affected by partitions
+	nodes    []string // nodes at the time of Inject; nodes added later are only affected by partitions
 	noTarget []FaultKind
 	enabled  []enabledKind
 	episodes []*episode
@@ -29,9 +29,9 @@ type enabledKind struct {
 	strength int
 }
 
-// Inject starts a nemesis, which disturbs the existing nodes as the run's schedule decides. All its faults
-// are drawn now, and FaultSummary lists them; some later come early, aimed at a call (see FaultKind). The beginning and
-// the end of each episode are events of the trace.
+// Inject starts a nemesis, which disturbs the existing nodes as the run's schedule decides. All its faults are drawn
+// now, and FaultSummary lists them; some may begin before their drawn time, aimed at a call (see FaultKind). The
+// beginning and the end of each episode are events of the trace.
 //
 // If a field of faults is out of bounds, Inject returns an error that names it, and injects nothing.
 func (w *World) Inject(faults Faults) error {

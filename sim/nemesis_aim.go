@@ -14,7 +14,7 @@ import (
 // never falls between two of them.
 //
 // Aiming adds no episode. It brings the next episode of a kind forward to a call, and keeps its length. So a run has
-// the same number of episodes, those of one kind never overlap, and none ends later than it was drawn to. Answer 0
+// the same number of episodes, episodes of one kind never overlap, and none ends later than its drawn end. Answer 0
 // leaves every episode at its drawn time.
 
 // aimer brings the episodes of one kind forward.
@@ -47,9 +47,9 @@ var aimedPercent = [targetCount]int64{atDisk: 100, atSend: 15}
 
 const (
 	chanceScale   = 1 << 16
-	maxChance     = chanceScale / 3 // of one call, so that the later calls of a rare sequence are hit, too
+	maxChance     = chanceScale / 3 // for one call, so that the later calls of a rare sequence are hit, too
 	minAimedSites = 4
-	maxAimedSites = 256 // of a node; further calls share one site for each verb
+	maxAimedSites = 256 // per node; further calls share one site for each verb
 	// hangTime is how long a call may hang before the crash, while the node's other tasks continue.
 	hangTime = 5 * time.Millisecond
 )
@@ -87,7 +87,7 @@ type aimedCrash struct {
 	moment  moment
 }
 
-// addAimer has the drawn episodes of a kind aimed, if the kind allows that.
+// addAimer aims the drawn episodes of a kind at calls, if the kind allows that.
 func (n *nemesis) addAimer(d draws, episodes []*episode, strength int, slot time.Duration) {
 	if len(episodes) == 0 || !d.kind.row().aimed {
 		return
@@ -129,7 +129,8 @@ func (a *aimer) site(node *Node, target aimTarget, name callName) *aimedSite {
 	}
 	if site == nil {
 		label := a.draws.label + node.name + " " + name.String() + "/at"
-		// The calls of the first boot count as a little rare. As fully rare ones, they would use up the first episode.
+		// A site's first call counts as only slightly rare. Otherwise the calls of the first boot would use up the
+		// first episode.
 		site = &aimedSite{stream: choice.NewStream(choice.Fault, label), last: a.from - a.slot/16}
 		sites[name] = site
 		a.counts[target]++
@@ -199,7 +200,8 @@ func (a *aimer) beginNow(e *episode) {
 	n.begin(e)
 }
 
-// aimCrash draws whether a call crashes its node. latest is the last moment that the call has. what describes the call.
+// aimCrash draws whether a call crashes its node. latest is the last moment at which the crash can come for this call.
+// what describes the call.
 func (w *World) aimCrash(node *Node, target aimTarget, name callName, latest moment, what string) aimedCrash {
 	for _, a := range w.aimers {
 		if a.draws.kind == FaultFailingDisk {

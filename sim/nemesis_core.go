@@ -24,8 +24,8 @@ func (w *World) Core() []string {
 	return core
 }
 
-// drawLost sets the order in which the members are lost, and how many are: at the greatest strength all but
-// the core, and at least one if there is one to lose.
+// drawLost draws the order in which the members are lost, and how many are lost. At the greatest strength, all members
+// outside the core are lost. At any strength at least one is lost, if the core leaves any.
 func (n *nemesis) drawLost(e *episode) bool {
 	members := slices.Clone(n.faults.Nodes[FaultCore])
 	spare := len(members) - n.faults.Core
@@ -41,7 +41,7 @@ func (n *nemesis) drawLost(e *episode) bool {
 	return e.losses > 0
 }
 
-// lost returns the members that are lost now. Those that crashed for good before count towards the number of losses.
+// lost returns the members that are lost now. Members that crashed for good earlier count towards the number of losses.
 func (n *nemesis) lost(e *episode) []string {
 	gone := func(name string) bool { return n.world.net.lostForGood[name] }
 	lostEarlier := len(slices.DeleteFunc(slices.Clone(e.order), func(name string) bool { return !gone(name) }))

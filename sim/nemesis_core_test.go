@@ -93,7 +93,7 @@ func TestWhatCrashedForGoodIsAmongTheLost(t *testing.T) {
 	require.Equal(t, []string{"n4"}, w.Core(), "and more is the quorum's loss")
 }
 
-func TestZeroIsThatNobodyIsLost(t *testing.T) {
+func TestDefaultChoicesLoseNoNode(t *testing.T) {
 	losing := uint64(0)
 	for ; ; losing++ {
 		w, faults := coreFaults(losing)

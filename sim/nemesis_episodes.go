@@ -19,16 +19,16 @@ type episode struct {
 	from, to   string          // the two nodes of a cut; from alone: the node that it affects
 	target     string          // readable description of what it affects
 
-	order  []string // of FaultCore: its members, in the order in which they are lost
+	order  []string // for FaultCore: its members, in the order in which they are lost
 	losses int      // how many nodes of order are lost
 
 	aimed bool       // an aimer has reserved the episode
-	power powerState // of a crash
+	power powerState // for a crash: whether the machine loses power
 	down  []*Node    // the nodes that boot when the episode ends
 
 	undo     func() // set while the episode is active
 	affected func() uint64
-	stopping *env // of FaultStop: the process that is still shutting down after the episode has ended
+	stopping *env // for FaultStop: the process that is still shutting down after the episode has ended
 	ended    bool // the episode is over, or EndFaults has dropped it before it began
 }
 
@@ -36,7 +36,7 @@ type episode struct {
 type powerState uint8
 
 const (
-	powerDrawn powerState = iota // the disk draws it
+	powerDrawn powerState = iota // the disk draws whether the power fails
 	powerKept
 	powerLost
 )

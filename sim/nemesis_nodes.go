@@ -53,7 +53,7 @@ func skewWall(_ *nemesis, e *episode, node *Node) {
 	}
 }
 
-// count makes an episode affect what a counter counts from now on, until stop is called.
+// count adds the growth of a counter, from now until stop is called, to what the episode has affected.
 func (e *episode) count(counter *uint64) (stop func()) {
 	before := *counter
 	e.affected = func() uint64 { return *counter - before }
@@ -126,7 +126,7 @@ func (n *Node) losePower(power powerState) {
 	}
 }
 
-// bootAtEnd has a node boot when the episode ends, if it is still down then.
+// bootAtEnd boots a node when the episode ends, if the node is still down then.
 func (n *nemesis) bootAtEnd(e *episode, node *Node) {
 	e.down = append(e.down, node)
 	e.undo = func() {

@@ -57,7 +57,7 @@ func numberedChatter(
 	return w, received
 }
 
-func TestUnderEveryFaultAConnectionKeepsOrderAndDoublesNothing(t *testing.T) {
+func TestConnectionKeepsOrderWithoutDuplicatesUnderEveryFault(t *testing.T) {
 	for seed := range uint64(12) {
 		w, received := numberedChatter(t, seed, "tcp", time.Minute)
 		mustRun(t, w)

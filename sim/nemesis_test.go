@@ -166,7 +166,7 @@ func (z zeroes) Choose(c choice.Choice) int {
 	return z.Seeded.Choose(c)
 }
 
-func TestZeroIsNoFaultAndRemovesOneEpisodeAlone(t *testing.T) {
+func TestAnswerZeroRemovesOnlyItsOwnEpisode(t *testing.T) {
 	summary := func(of func(choice.Choice) bool) []string {
 		w := chatter(zeroes{choice.NewSeeded(5), of}, everyFault())
 		var episodes []string
@@ -301,7 +301,7 @@ func TestStoppedNodeBootsWhenItAndTheEpisodeAreOver(t *testing.T) {
 	}
 }
 
-func TestNodeThatCrashesWhileItStopsIsTheCrashsAffair(t *testing.T) {
+func TestStopDoesNotRestartANodeThatCrashesWhileStopping(t *testing.T) {
 	mustRun(t, leaver(20*time.Second, func(w *World, node *Node) {
 		clock := w.Node("clock").env
 		_ = clock.Sleep(clock.Context(), 3*time.Second)

@@ -12,16 +12,17 @@ import (
 
 // NetworkConfig configures all links and connections of a World.
 type NetworkConfig struct {
-	// Realistic makes connections behave as those of package transport on Linux. What a partition or a lossy link has
-	// dropped is retransmitted with backoff. Silent connections are pinged, replaced and given up, and failed dials
-	// are repeated, by the code of that package. DialTimeout and KeepAlive then have the meanings and defaults of its
-	// HandshakeTimeout and KeepAlive. Without Realistic, a link delivers at the moment when it heals.
+	// Realistic makes connections behave like the connections of package transport on Linux. What a partition or a
+	// lossy link has dropped is retransmitted with backoff. Silent connections are pinged, replaced and closed, and
+	// failed dials are repeated, by the same code as in package transport. DialTimeout and KeepAlive then have the
+	// meanings and defaults of HandshakeTimeout and KeepAlive in transport.Config. Without Realistic, a link delivers
+	// at the moment when it heals.
 	Realistic bool
 
 	Link         LinkConfig    // for links without SetLink; a zero Latency means 0.5 to 1.5 ms, uniform
 	MessageLimit int           // maximum size of a message's body in bytes; 0 means core.DefaultMessageLimit
-	DialTimeout  time.Duration // after which an unanswered dial fails; 0 means 3 s
-	KeepAlive    time.Duration // after which a connection with a silent peer is given up; 0 means 5 s
+	DialTimeout  time.Duration // the time after which a dial without a response fails; 0 means 3 s
+	KeepAlive    time.Duration // the time after which a connection with a silent peer is closed; 0 means 5 s
 	// Describe describes a message in a few words ("pressure REJECT"), for traces that are kept; nil means by
 	// its call if the nodes use package rpc, or else by its size. It must not retain or modify the body.
 	Describe func(core.Message) string
@@ -131,7 +132,7 @@ const (
 	DropPartition                  // a partition, "udp" only: a connection waits, or breaks
 	DropBroken                     // sent on a connection that was already broken
 	DropTail                       // the lost tail of a connection that broke
-	DropUnheard                    // no endpoint listens there, or no longer
+	DropUnheard                    // no endpoint listens at the address
 	DropInboxFull                  // the receiver's inbox is full, "udp" only
 	DropCauses                     // number of causes
 )

@@ -18,7 +18,7 @@ type bookKey struct {
 // addressBook holds the endpoints by address. The host part of an address is the name of its node.
 type addressBook struct {
 	taken   map[bookKey]*endpoint
-	free    map[portRange]int // a lower bound of the free ports from firstFreePort on
+	free    map[portRange]int // no port from firstFreePort up to this one is free
 	inOrder []*endpoint       // in the order in which they began to listen
 }
 

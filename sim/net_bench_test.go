@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// BenchmarkDeliveredMessage measures one message from Send to the return of Recv, including tasks and trace:
-// first in a stream that is always full, then as half of a request and its answer.
+// BenchmarkDeliveredMessage measures one message from Send to the return of Recv, including tasks and trace: first in a
+// stream that is always full, then as half of a request and its response.
 func BenchmarkDeliveredMessage(b *testing.B) {
 	b.Run("stream", func(b *testing.B) {
 		w := NewWorld(Config{Stalls: Quiet()})

@@ -10,13 +10,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// faultless returns a World whose connections lose only what they must.
+// faultless returns a World whose connections lose only the messages whose loss is unavoidable.
 func faultless(config NetworkConfig) *World {
 	chooser := zeroes{choice.NewSeeded(1), func(c choice.Choice) bool { return c.Kind == choice.Fault }}
 	return NewWorld(Config{Chooser: chooser, Stalls: Quiet(), Keep: trace.All, Network: config})
 }
 
-func TestWordOfABreakArrivesBehindWhatWasSentBefore(t *testing.T) {
+func TestBreakNoticeArrivesAfterEarlierMessages(t *testing.T) {
 	w := faultless(fixedLatency())
 	w.AddRule("slow", func(p Packet) Verdict {
 		if string(p.Body) == "slow" {
@@ -36,7 +36,7 @@ func TestWordOfABreakArrivesBehindWhatWasSentBefore(t *testing.T) {
 	require.Equal(t, []string{"first", "slow"}, texts(received))
 }
 
-func TestNoWordOfABreakPassesAHeldLink(t *testing.T) {
+func TestBreakNoticeDoesNotPassAHeldLink(t *testing.T) {
 	for _, c := range []struct{ held, from, until time.Duration }{
 		{0, 0, time.Millisecond},
 		{time.Second, time.Second, 1200 * time.Millisecond},
@@ -63,7 +63,7 @@ func TestNoWordOfABreakPassesAHeldLink(t *testing.T) {
 	}
 }
 
-func TestNobodyAnswersADialAtAPausedNode(t *testing.T) {
+func TestAPausedNodeDoesNotRespondToADial(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	var received []got
 	b := w.AddNode("b", sink(w, "tcp", &received))
@@ -92,7 +92,7 @@ func TestNewBandwidthHoldsForWhatIsUnderTransmission(t *testing.T) {
 		m := core.Message{Body: make([]byte, 10_000-headerBytes)} // ten seconds
 		require.NoError(t, e.Send(env.Context(), "b:7000", m))
 		nap(t, env, 5*time.Second)
-		require.NoError(t, w.SetLink("a", "b", LinkConfig{Bandwidth: 5000})) // the remainder takes one
+		require.NoError(t, w.SetLink("a", "b", LinkConfig{Bandwidth: 5000})) // the remainder takes one second
 	})
 	require.Equal(t, 6*time.Second, received[1].at-began)
 }
@@ -130,7 +130,7 @@ func TestKeptTraceDescribesMessages(t *testing.T) {
 	}
 }
 
-func TestAnswerComesFromItsRequestAlsoWhenSeveralWait(t *testing.T) {
+func TestResponseIsCausedByItsRequestEvenIfSeveralWait(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	w.Workload(w.AddNode("b", asleep), "answer", func(env core.Env) {
 		e := listen(t, env, "tcp", ":7000")

@@ -106,7 +106,7 @@ func TestCutLosesATailOfDrawnLength(t *testing.T) {
 	require.Len(t, lengths, 4)
 }
 
-func TestPeerOfACutSendsIntoTheVoidUntilWordReachesIt(t *testing.T) {
+func TestPeerOfACutLosesItsSendsUntilItLearnsOfTheCut(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	a := w.AddNode("a", asleep)
 	w.AddNode("b", func(env core.Env) {
@@ -128,7 +128,7 @@ func TestPeerOfACutSendsIntoTheVoidUntilWordReachesIt(t *testing.T) {
 	require.EqualValues(t, 1, w.NetworkStats().Dropped[DropBroken])
 }
 
-func TestHalfOpenConnectionSwallowsUntilTheKeepAlive(t *testing.T) {
+func TestHalfOpenConnectionLosesMessagesUntilTheKeepAlive(t *testing.T) {
 	config := fixedLatency()
 	config.Link.Queue = 2 // lost messages must not fill it
 	w := fixedNet(1, config)
@@ -241,7 +241,7 @@ func TestCloseLosesNothingThatWasSent(t *testing.T) {
 	}
 }
 
-func TestAnswersGoToTheNewIncarnation(t *testing.T) {
+func TestRepliesGoToTheNewIncarnation(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	boots := 0
 	var received []int

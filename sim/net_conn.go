@@ -97,7 +97,7 @@ func (e *conn) finishAccepting() {
 	}
 }
 
-// attach registers the connection with its endpoint, unless the peer has dialled a later one.
+// attach registers the connection with its endpoint, unless the peer has dialled a later connection.
 func (e *conn) attach(greeting peers.Greeting[*conn]) bool {
 	e.peer = greeting.Peer
 	replaced, ok := e.endpoint.peers.Attach(greeting, e)
@@ -123,7 +123,7 @@ func (e *conn) deliverEarly() {
 	}
 }
 
-// append adds a packet to those in transit.
+// append adds a packet to the list of packets in transit.
 func (e *conn) append(p *packet) {
 	p.earlier = e.newest
 	if e.newest == nil {
@@ -135,7 +135,7 @@ func (e *conn) append(p *packet) {
 	e.inTransit++
 }
 
-// unlink removes a packet from those in transit.
+// unlink removes a packet from the list of packets in transit.
 func (e *conn) unlink(p *packet) {
 	if p.earlier == nil {
 		e.oldest = p.later

@@ -22,7 +22,7 @@ type dial struct {
 	waiters  []*notifier
 }
 
-// dialInterval is how long a dialer waits before it retries an address that did not answer.
+// dialInterval is how long a dialer waits before it retries an address that did not respond.
 const dialInterval = time.Second
 
 // dialAndWait waits for a connection to an address, with a new dial or the one in progress.
@@ -66,7 +66,7 @@ func (e *endpoint) dial(to core.Address, suggested *host) *dial {
 	return d
 }
 
-// request requests the connection. The answer takes a round trip.
+// request sends the connection request. The response takes a round trip.
 func (d *dial) request() {
 	if d.done {
 		return
@@ -75,7 +75,7 @@ func (d *dial) request() {
 	d.from.net.travel(trip, d.answerDue, d.forward, d.backward)
 }
 
-// answerDue is called when an answer would have arrived, if there is one.
+// answerDue is called when the response would arrive, if there is one.
 func (d *dial) answerDue() {
 	if d.done {
 		return
@@ -93,7 +93,7 @@ func (d *dial) answerDue() {
 	}
 }
 
-// expire ends a dial that was not answered in time.
+// expire ends a dial that has had no response in time.
 func (d *dial) expire() {
 	d.end(unreachable(d.to, fmt.Sprintf("no response within %v", d.from.net.config.DialTimeout)))
 }

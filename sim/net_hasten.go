@@ -6,11 +6,11 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// This file ends the delays of a fault with the fault: what is under way when a slow link recovers arrives no later
-// than the slowest packet that is sent then. Otherwise a link that was slow for some milliseconds would disturb the
-// cluster for half a minute after the last fault.
+// This file makes the delays that a fault has caused end with the fault: a packet that is in transit when a slow link
+// recovers arrives no later than the slowest packet sent at that moment. Otherwise a link that was slow for some
+// milliseconds would disturb the cluster for half a minute after the last fault.
 
-// transit is something without a message that travels over links: a dial and its answer, or the notice of a break.
+// transit is something without a message that travels over links: a dial and its response, or the notice of a break.
 type transit struct {
 	ticket ticket
 	path   []*link
@@ -26,7 +26,7 @@ func (n *network) travel(d time.Duration, arrive func(), path ...*link) {
 	n.world.scheduleAt(&t.ticket, addTime(n.now(), d), netRank, n.world.event)
 }
 
-// slowest returns the longest time that a packet can take which is sent now.
+// slowest returns the longest latency that a packet sent now can have.
 func (l *link) slowest() time.Duration {
 	longest := l.current.Latency.longest()
 	if l.current.Reorder > 0 {

@@ -17,11 +17,11 @@ func slowUntil(w *World, end time.Duration) {
 	w.After(end, "the links recover", func() { w.net.end(slow) })
 }
 
-// Messages that a slow link has under way when it recovers arrive within the latencies of a link that is not slow, and
-// the packets of a class in their order.
+// Messages that are in transit when a slow link recovers arrive within the link's normal latency, and the packets of
+// each class stay in order.
 func TestWhatIsUnderWayArrivesSoonAfterTheLinkRecovers(t *testing.T) {
 	const recovers, slowest = 2 * time.Second, 1500 * time.Microsecond
-	late := 0 // messages that a link had under way for longer than this
+	late := 0 // messages that were in transit for longer than the normal latency
 	seeds(t, 20, func(seed uint64) {
 		for _, kind := range []string{"tcp", "udp"} {
 			w := fixedNet(seed, NetworkConfig{})
@@ -71,7 +71,7 @@ func TestARulesDelayOutlastsASlowLink(t *testing.T) {
 	require.Equal(t, 11*time.Second, received[2].at)
 }
 
-func TestADelayedMessageKeepsNoLatencyOfThoseBeforeIt(t *testing.T) {
+func TestADelayedMessageDoesNotInheritTheLatencyOfEarlierMessages(t *testing.T) {
 	w := fixedNet(1, NetworkConfig{})
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 		nap(t, env, time.Second-time.Duration(env.Now()))
@@ -89,7 +89,7 @@ func TestADelayedMessageKeepsNoLatencyOfThoseBeforeIt(t *testing.T) {
 func TestADialOverASlowLinkEndsInTime(t *testing.T) {
 	for name, test := range map[string]struct {
 		latency time.Duration
-		slow    bool          // until 1 s
+		slow    bool          // the link is slow until 1 s
 		latest  time.Duration // when the dial has ended
 		fails   bool
 	}{

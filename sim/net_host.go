@@ -11,7 +11,7 @@ import (
 // host is a machine at one IP address. Only a realistic network tells the hosts of a node apart.
 type host struct {
 	node  string
-	moves int // how often the node has changed its address; negative for an address that no machine ever had
+	moves int // how often the node has changed its address; negative for an address that never had a machine
 	boots int
 	state hostState
 

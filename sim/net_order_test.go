@@ -33,7 +33,7 @@ func newOrderRun(t *rapid.T) *orderRun {
 		Bandwidth: rapid.SampledFrom([]int{0, 0, 20_000, 200_000}).Draw(t, "bandwidth"),
 		Reset:     rapid.SampledFrom([]int{0, 0, 50}).Draw(t, "reset"),
 		Queue:     rapid.SampledFrom([]int{0, 10}).Draw(t, "queue"),
-		Loss:      500, Duplicate: 500, Reorder: 500, // which must not affect a connection
+		Loss:      500, Duplicate: 500, Reorder: 500, // these must not affect a connection
 	}
 	r := &orderRun{
 		world:    fixedNet(rapid.Uint64().Draw(t, "seed"), config),

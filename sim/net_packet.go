@@ -114,7 +114,7 @@ func (c *classQueue) isEmpty() bool {
 // message needs no allocation of its own.
 type bodyAllocator struct {
 	slab []byte
-	size int // of the next slab
+	size int // the size of the next slab
 }
 
 const (

@@ -8,7 +8,7 @@ import (
 )
 
 // This file is the TCP of a realistic network: what a link has dropped is retransmitted with backoff, and holds up all
-// that follows it. Times are those at which segments reach the far end of their link.
+// that follows it. All times refer to when segments reach the far end of their link.
 
 // segment is a message, or else a frame.
 type segment struct {
@@ -130,8 +130,8 @@ func (e *conn) sendFrame(kind frame) {
 // segmentDue is called when a new segment of this side is due at the other.
 func (e *conn) segmentDue(next segment) { e.outgoing().sender.Send(next) }
 
-// stopRetransmitting drops the segments that have not arrived. If one is a message, all later packets in transit are
-// lost too, because TCP delivers nothing after a gap.
+// stopRetransmitting drops the segments that have not arrived. If one of them is a message, all later packets in
+// transit are lost too, because TCP delivers nothing after a gap.
 func (e *conn) stopRetransmitting() {
 	for _, next := range e.outgoing().sender.Stop() {
 		if next.message != nil {
@@ -164,7 +164,7 @@ func (e *conn) receive(next segment) {
 	}
 }
 
-// receiveEnd has this side notice the break, behind the messages that are still to come.
+// receiveEnd makes this side notice the break, after the messages that are still in transit.
 func (e *conn) receiveEnd() {
 	if from := e.other; from.inTransit > from.lost {
 		from.noticeFollows = true

@@ -36,7 +36,7 @@ func (d *dial) connect(hosts []*host) {
 }
 
 // shakeHands exchanges hellos. The listener uses the connection as soon as it has the dialer's hello, even if its own
-// never arrives.
+// hello never reaches the dialer.
 func (d *dial) shakeHands(listener *endpoint) {
 	var side *conn
 	e, number := d.from, d.from.peers.NextDial()

@@ -64,8 +64,8 @@ func (w *World) Nodes() []*Node { return append([]*Node(nil), w.nodes...) }
 // Name returns the node's name.
 func (n *Node) Name() string { return n.name }
 
-// SetIdentity sets who the node's certificate was issued to, which its peers see in core.Message.Peer of what it sends
-// on "tcp" from now on. Without it a node has no certificate.
+// SetIdentity sets the name and role in the node's certificate. Peers see them in core.Message.Peer of each message
+// that the node sends on "tcp" from now on. Without SetIdentity, a node has no certificate.
 func (n *Node) SetIdentity(name, role string) { n.identity = &core.Peer{Name: name, Role: role} }
 
 // Incarnation returns how often the node was restarted.
@@ -122,7 +122,7 @@ func (n *Node) kill() {
 	n.env, n.paused, n.ready = nil, false, nil
 }
 
-// Restart boots the node, after a crash if it is up. Only its disk and its clock settings survive.
+// Restart boots the node. If the node is up, Restart crashes it first. Only its disk and its clock settings survive.
 func (n *Node) Restart() {
 	n.Crash()
 	n.incarnation++
@@ -207,7 +207,7 @@ func (n *Node) SetStalls(weights StallWeights) {
 // The bounds of clock changes. Larger changes are reduced to the bound.
 const (
 	MaxDrift = 500_000                   // parts per million, either way
-	MaxSkew  = 10 * 365 * 24 * time.Hour // of a wall clock, either way
+	MaxSkew  = 10 * 365 * 24 * time.Hour // the offset of a wall clock, either way
 )
 
 // SkewWall sets the node's wall clock to the true time + offset. The clock jumps there, also backwards.

@@ -37,7 +37,7 @@ type nodeRules struct {
 type obligation struct {
 	core.Obligation
 	at    time.Duration
-	stack []uintptr // nil in a run that keeps no trace: to record it costs more than to check the obligation
+	stack []uintptr // nil in a run that keeps no trace: recording it costs more than checking the obligation
 }
 
 // NewRules implements core.NewRules.
@@ -83,8 +83,8 @@ func (r *nodeRules) Assert(holds bool, name string) {
 	}
 }
 
-// FailRule is for the roles of the load tester, whose helper calls it. It is like a failed Assert, with a line of
-// values. If key is not empty, it replaces the key that follows from the name.
+// FailRule is like a failed Assert, with a line of values. The roles of the load tester call it through a helper. If
+// key is not empty, it replaces the key that follows from the name.
 func (r *nodeRules) FailRule(key, name, values string) {
 	if r.ctx.Err() == nil {
 		r.env.world.Fail(cmp.Or(key, keyInvariant+name), r.describeBroken(name, callers()[1:])+"\n"+values)
@@ -222,7 +222,7 @@ func (o *obligation) fail(t *task, lacksLoop bool) {
 		"it was incurred at %s%s", inBrackets(o.Subject), w.step, t.lane.Name(), how, incurred, o.unmetIn(t.env)))
 }
 
-// unmetIn asks Served again, and returns a line for each task and timer that it has looked for in vain.
+// unmetIn calls Served again, and returns a line for each task and timer that Served has looked for and not found.
 func (o *obligation) unmetIn(e *env) string {
 	if o.Served == nil {
 		return "\nexpected the loop to be awake, because only the loop can serve it"

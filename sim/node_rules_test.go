@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// flusher writes a change a second after it was made. Its poll hides each of its possible mistakes from outside.
+// flusher writes a change a second after it was made. It also polls, so none of its possible mistakes is visible from
+// outside.
 type flusher struct {
 	mistake string
 	owes    bool
@@ -90,7 +91,7 @@ func TestRulesLeaveACorrectRunUnchanged(t *testing.T) {
 	}
 }
 
-func TestASpuriousWakeUpShowsALostOne(t *testing.T) {
+func TestASpuriousWakeUpRevealsALostWakeUp(t *testing.T) {
 	require.Nil(t, (&flusher{mistake: "no notification"}).run(sim.Config{}).Failure())
 	failure := (&flusher{mistake: "no notification"}).run(sim.Config{SpuriousWakeUps: true}).Failure()
 	require.NotNil(t, failure)
@@ -163,7 +164,7 @@ func TestWhenRulesAreChecked(t *testing.T) {
 
 func TestAnObligationNeedsItsLoopToStart(t *testing.T) {
 	for name, c := range map[string]struct {
-		starts, ends time.Duration // the loop, and the run
+		starts, ends time.Duration // when the loop starts, and when the run ends
 		fails        bool
 	}{
 		"a slow start":               {time.Minute, time.Hour, false},

@@ -44,9 +44,9 @@ func (w *World) RememberCauses(limit int) { w.trace.RememberCauses(limit) }
 // The results are 0 and "" if the event is not remembered.
 func (w *World) Cause(id uint64) (cause uint64, lane string) { return w.trace.Cause(id) }
 
-// FaultsEnd returns when, since the run began, the last episode drawn by a nemesis ends; 0 without any. A stop
-// does not end before its node: while that takes longer than the last episode, the result is the current time.
-// The site faults that have begun count, too.
+// FaultsEnd returns when the last episode drawn by a nemesis ends, measured from the start of the run; 0 without any.
+// An episode of FaultStop lasts until its node has shut down: while that outlasts the last episode, the result is the
+// current time. The site faults that have begun count, too.
 func (w *World) FaultsEnd() (end time.Duration) {
 	if w.injector != nil {
 		end = w.injector.end

@@ -80,7 +80,7 @@ func TestDelayedCountsPausesAndStalls(t *testing.T) {
 	mustRun(t, w)
 }
 
-func TestCausesAreKnownWhileTheRunGoesOn(t *testing.T) {
+func TestCausesAreKnownDuringTheRun(t *testing.T) {
 	alone(t, 3, func(w *World, env core.Env) {
 		w.RememberCauses(1000)
 		signal := env.NewSignal()

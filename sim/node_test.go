@@ -75,7 +75,7 @@ func TestWorkloadEndsWithItsNode(t *testing.T) {
 	require.Equal(t, time.Second, w.Now())
 }
 
-func TestPausedNodeDoesNotRunAndItsClockGoesOn(t *testing.T) {
+func TestPausedNodeDoesNotRunButItsClockAdvances(t *testing.T) {
 	seeds(t, 20, func(seed uint64) {
 		var ran []core.Instant
 		pair(t, seed, func(env core.Env) {

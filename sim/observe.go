@@ -122,7 +122,7 @@ func (w *World) After(d time.Duration, name string, f func()) {
 	})
 }
 
-// MaybeAfter is After for a callback that no run needs to reach, such as one that only cleans up.
+// MaybeAfter is After for a callback that no run needs to reach, such as a callback that only cleans up.
 func (w *World) MaybeAfter(d time.Duration, name string, f func()) {
 	cause := w.event
 	w.after(d, 0, func() {

@@ -25,8 +25,8 @@ func TestPatienceNeedsTimeAndSteps(t *testing.T) {
 	}
 }
 
-// Each workload waits for hours beside a busy server. Only one that nothing can help is given up.
-func TestOnlyAWorkloadThatNothingCanHelpIsStuck(t *testing.T) {
+// Each workload waits for hours beside a busy server. A run fails only if no pending event could unblock its workload.
+func TestOnlyAWorkloadThatNothingCanUnblockIsStuck(t *testing.T) {
 	poll := func(env core.Env, done *bool) {
 		for !*done {
 			_ = env.Sleep(env.Context(), 10*time.Second)
@@ -34,7 +34,7 @@ func TestOnlyAWorkloadThatNothingCanHelpIsStuck(t *testing.T) {
 	}
 	for name, run := range map[string]struct {
 		limit time.Duration
-		key   string // of the failure; empty: none
+		key   string // the key of the expected failure; empty: none
 		work  func(w *World, env core.Env, done *bool)
 	}{
 		"for ever": {key: KeyStuck, work: func(_ *World, env core.Env, done *bool) { poll(env, done) }},
@@ -72,7 +72,8 @@ func TestOnlyAWorkloadThatNothingCanHelpIsStuck(t *testing.T) {
 	}
 }
 
-// runImpatiently runs a workload that is given up after an hour of a thousand steps, and expects a failure or none.
+// runImpatiently runs a workload that counts as stuck after an hour and a thousand steps. It expects a failure with the
+// key, or none if key is empty.
 func runImpatiently(t *testing.T, limit time.Duration, key string, work func(*World, core.Env, *bool)) {
 	t.Helper()
 	w := NewWorld(Config{Stalls: Quiet(), Limit: limit})

@@ -12,7 +12,7 @@ import (
 // keyPublished begins the key of a failure in which a published value has changed. Its type follows.
 const keyPublished = "published value changed: "
 
-// maxPublished bounds the values that a run watches. A value is checked for changes when a newer one evicts it, or at
+// maxPublished bounds the values that a run watches. A value is checked for changes when a newer value evicts it, or at
 // the end of the run.
 const maxPublished = 64
 

@@ -7,12 +7,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Rare branches are like FoundationDB's BUGGIFY: places where the program itself makes a run harder, by doing
-// something legal that it seldom does. A queue of 16 fills up in every run, one of 4,096 in none.
+// Rare branches are like FoundationDB's BUGGIFY: places where the program itself makes a run harder, by doing something
+// legal that it seldom does. For example, a queue of 16 items fills up in every run, whereas a queue of 4,096 never
+// does.
 //
-// A point is drawn once per run, not at every visit: a bug that needs a small queue needs it to be small all
-// the time. As in swarm testing, every second run takes no rare branches, so that bugs that small queues
-// would prevent can be found too.
+// A point is drawn once per run, not at every visit: a bug that needs a small queue needs it to be small all the time.
+// As in swarm testing, every second run takes no rare branches, so that bugs that small queues would prevent can be
+// found too.
 
 // rareOneIn is the inverse probability of a point, in a run that takes rare branches.
 const rareOneIn = 4

@@ -96,7 +96,7 @@ func TestARareBranchIsAChoiceWithAKeyAndInWords(t *testing.T) {
 	}, described)
 }
 
-func TestQuestionsAboutRareBranchesMoveNoOther(t *testing.T) {
+func TestRareBranchChoicesDoNotChangeOtherChoices(t *testing.T) {
 	others := func(rare string) map[string]int {
 		recorder := choice.NewRecorder(choice.NewSeeded(5))
 		curious(t, Config{Chooser: recorder, Rare: rare}, "a/small", "a/short", "b/early")

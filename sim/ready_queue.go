@@ -19,7 +19,7 @@ func newReadyQueue(chooser choice.Chooser) readyQueue {
 	return l
 }
 
-// pick resumes the task that the Picker picks, and reports whether it did. It does not while the schedule has
+// pick resumes the task that the Picker picks, and reports whether it did. It resumes nothing while the schedule has
 // items for this instant: these are ready tasks that have yet to join the queue, or callbacks.
 func (w *World) pick() bool {
 	l := &w.readyQueue

@@ -36,8 +36,8 @@ func (a *item) before(b *item) bool {
 	return a.due < b.due || a.due == b.due && a.order < b.order
 }
 
-// schedule is a binary heap of items, earliest first. Its first place may be a hole: a task that has run
-// mostly schedules itself again, and its new item then sinks from the hole instead of rising from the end.
+// schedule is a binary heap of items, earliest first. Its root may be a hole that pop has left: a task that has run
+// usually schedules itself again, and its new item then sifts down from the root instead of up from the end.
 type schedule struct {
 	items []item
 	hole  bool
@@ -119,7 +119,7 @@ func (s *schedule) fillHole() {
 	}
 }
 
-// sink puts an item into the first place, and moves it down to where it belongs.
+// sink puts an item at the root, and sifts it down to where it belongs.
 func (s *schedule) sink(it item) {
 	items := s.items
 	i := 0

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestScheduleGivesTheEarliestOfWhatIsLeft(t *testing.T) {
+func TestSchedulePopsTheEarliestLiveItem(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s schedule
 		var model []item

@@ -17,15 +17,17 @@ import (
 // find its queue full, break its connection before or after the message arrives, or have the message arrive late.
 //
 // A site is a line together with its two callers. Its first visits are the likeliest to get a fault, so that a rare
-// site gets about as many as a frequent one. Sites that only a change has led to get more, and so do
-// the first steps of a task.
+// site gets about as many faults as a frequent site. Sites that are first reached after a change get more faults, and
+// so do the first steps of a task.
 type SiteFaults struct {
-	// Changes are what may overtake a delayed task. Some delays wait for none, and last MaxDelay.
+	// Changes are the events that may happen while a task is delayed. Some delays wait for no change, and last
+	// MaxDelay.
 	Changes []Change
 	// Except leaves out the calls of functions whose full names contain one of these texts, such as a test's helpers.
 	Except []string
-	// Only, if set, leaves out all calls but those in or below functions whose full names contain one of these texts.
-	// The calls within package rpc then have sites of their own. Otherwise they count as one call of its caller.
+	// Only, if set, limits faults to the calls in or below functions whose full names contain one of these texts. The
+	// calls within package rpc then have sites of their own. Otherwise they count as one call, at the line that has
+	// called package rpc.
 	Only []string
 	// NeverFull lists functions, by the ends of their names, whose Mailbox.Put never finds a full mailbox in
 	// production: "(*Server).start". No refusal is injected into a Put that they call, directly or through up to two
@@ -44,8 +46,8 @@ type SiteFaults struct {
 // Change is something that makes pending work stale: another leader, a new connection, a cancellation.
 type Change struct {
 	Name string // as in "delayed until the leader is replaced"
-	// Begin is called between two steps, when a task of node has been delayed. It causes the change, or watches for
-	// the next one. Call happened once the program has taken it in. Begin must not block.
+	// Begin is called between two steps, when a task of node has been delayed. It causes the change, or waits for the
+	// change to occur. Call happened once the program has processed the change. Begin must not block.
 	Begin func(node string, happened func())
 }
 

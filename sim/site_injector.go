@@ -210,7 +210,7 @@ func (n *injector) mayDelay() {
 	}
 }
 
-// beforeStart returns the function of a task that the running one starts, with a point before it.
+// beforeStart wraps the function of a new task, so that the task may be delayed before it begins.
 func (n *injector) beforeStart(f func()) func() {
 	s := n.visit(continues)
 	if s == nil {

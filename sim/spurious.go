@@ -55,8 +55,8 @@ func (t *task) isBusy() bool {
 	return t.woken || t.due <= t.env.world.now || t.verb == waitLock || t.verb == waitSend || t.verb == waitDisk
 }
 
-// acts fails the run if the running task has an effect only because it was woken for no reason. Work that its
-// timer was about to serve does not count.
+// acts fails the run if the running task has an effect only because it was woken spuriously. Work that the task's timer
+// was about to trigger anyway does not count.
 func (e *env) acts(effect string) {
 	if s, w := e.spurious, e.world; s.task != nil && s.task == w.current && e.Now().Add(timerTolerance) < s.until {
 		w.Fail(keyLostWakeUp, fmt.Sprintf("sim: %s slept although it had work: woken for no reason after a step of "+

@@ -37,15 +37,15 @@ type task struct {
 	lane     trace.Lane
 	stalls   choice.Stream
 
-	ctxIndex  int             // in ctx.waiters
+	ctxIndex  int             // the task's index in ctx.waiters
 	done      <-chan struct{} // the Done channel of the wait's context, if the World has to poll it
-	polled    bool            // in World.polledTasks
+	polled    bool            // the task is in World.polledTasks
 	unwinding bool            // see exit
 	lock      *locker         // the lock that the task waits for
 	coroutine *coroutine      // nil until its first step
 	name      string
 	f         func()
-	index     int // in env.tasks
+	index     int // the task's index in env.tasks
 }
 
 type waitVerb uint8

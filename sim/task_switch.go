@@ -137,7 +137,7 @@ func (w *World) drawReady(t *task) (stall time.Duration, rank uint16) {
 	return stall, rank
 }
 
-// order returns the sort key of the next item among those with the same due time.
+// order returns the sort key of the next item, which orders the items with the same due time.
 func (w *World) order(rank uint16) uint64 {
 	w.arrivals++
 	return uint64(rank)<<rankShift | w.arrivals

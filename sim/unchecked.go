@@ -63,8 +63,8 @@ func (w *World) addPlan(p plan) {
 	}
 }
 
-// panicPC is the address to which a deferred call returns during a panic. To compare addresses is much faster than to
-// look up the function of each frame.
+// panicPC is the address to which a deferred call returns during a panic. Comparing addresses is much faster than
+// looking up the function of each frame.
 var panicPC = func() (pc uintptr) {
 	defer func() {
 		var pcs [1]uintptr

@@ -20,7 +20,7 @@ const (
 	givenUp               // the watchdog has waited too long, and has aborted the World
 )
 
-// beat answers the watchdog at the end of a step, if the watchdog is waiting. Like check, it ends the calling
+// beat responds to the watchdog at the end of a step, if the watchdog is waiting. Like check, it ends the calling
 // goroutine if the watchdog has aborted the World, because the test has continued without that World.
 func (h *heartbeat) beat() {
 	if h.state.Load() != beating && !h.state.CompareAndSwap(waiting, beating) {
@@ -36,8 +36,8 @@ func (h *heartbeat) check() {
 
 func (h *heartbeat) isGivenUp() bool { return h.state.Load() == givenUp }
 
-// watchdog gives up every World whose step takes too long on the real clock: otherwise a task that blocks
-// natively would hang the test without a message. One goroutine watches while Worlds run.
+// watchdog aborts every World whose step takes too long on the real clock: otherwise a task that blocks outside the
+// simulator would hang the test without a message. One goroutine watches while Worlds run.
 type watchdog struct {
 	every time.Duration
 
@@ -52,7 +52,7 @@ type watched struct {
 	world   *World
 	limit   time.Duration // the longest real time that a step may take
 	since   time.Time     // when the watchdog last asked the World for a heartbeat
-	blocked chan *Failure // receives the reason why the World was given up
+	blocked chan *Failure // receives the reason why the World was aborted
 }
 
 // processWatchdog is the process's watchdog. It is not part of the state of any run.
@@ -61,7 +61,8 @@ var processWatchdog = &watchdog{every: 500 * time.Millisecond}
 func (d *watchdog) add(w *World) *watched {
 	w.heartbeat.state.Store(beating)
 	v := &watched{world: w, limit: w.config.StepLimit, blocked: make(chan *Failure, 1)}
-	if natives.Probed != nil { // Its timers would be on the fake clock of the probe, which has a watchdog of its own.
+	// The watchdog's timers would run on the probe's fake clock; a probe has its own watchdog.
+	if natives.Probed != nil {
 		return v
 	}
 	d.mu.Lock()
@@ -80,11 +81,11 @@ func (d *watchdog) remove(v *watched) {
 	d.worlds = slices.DeleteFunc(d.worlds, func(other *watched) bool { return other == v })
 }
 
-// asleepFor is the minimum delay of a check which shows that the whole process stood still: under a debugger,
-// or on a machine that was asleep. That time does not count against a World.
+// asleepFor is how late a check must be to show that the whole process was suspended: under a debugger, or on a machine
+// that was asleep. That time does not count against a World.
 const asleepFor = time.Second
 
-// checkWorlds asks every World for an answer, and gives up those that have not answered for too long.
+// checkWorlds asks every World for a heartbeat, and aborts the Worlds that have not responded for too long.
 func (d *watchdog) checkWorlds() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -20,7 +20,7 @@ func TestWorldWhoseTaskBlocksNativelyIsGivenUp(t *testing.T) {
 	mutex.Lock()
 	rw.Lock()
 	group.Add(1)
-	t.Cleanup(func() { // ends the tasks that were given up, so that no goroutine is left
+	t.Cleanup(func() { // ends the tasks of aborted Worlds, so that no goroutine is left
 		close(release)
 		mutex.Unlock()
 		rw.Unlock()

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// World owns the time, the choices and all nodes of one run. It is used by one goroutine: the one that makes
-// it and calls Run, and then by the code that runs inside.
+// World owns the time, the choices and all nodes of one run. It is not safe for concurrent use: first the goroutine
+// that creates it and calls Run uses it, and then the code that runs inside it.
 type World struct {
 	config     Config
 	chooser    choice.Chooser
@@ -46,7 +46,7 @@ type World struct {
 	limited    bool   // the Config has a Limit
 	ran        bool
 	closed     bool
-	returned   atomic.Bool // Run has returned, and the World was not given up
+	returned   atomic.Bool // Run has returned, and the World was not aborted
 	blocked    *Failure    // set if the watchdog has aborted the World; no other field may be read then
 	fetched    uint64      // a sink that keeps the reads of prefetch from being optimized away
 
@@ -57,7 +57,7 @@ type World struct {
 	workloads     []*task
 	afterWorkload []func()
 	workload      bool    // there has been a workload task
-	abandoned     []*task // tasks of crashed nodes, and at the end of all nodes; they are unwound later
+	abandoned     []*task // tasks of crashed nodes, and at the end of the run all tasks; they are unwound later
 	coroutines    int     // number of coroutines made for this World so far
 	polledTasks   []*task // parked under a context whose end only polling detects
 	spare         *Spare  // Config.Spare, or the World's own Spare
@@ -69,7 +69,7 @@ type World struct {
 	codeStacks    *codeStacks // nil unless Config.Stacks
 	sites         *sites      // nil unless all events are kept
 	injector      *injector   // nil without site faults
-	aimers        []*aimer    // of the kinds of faults that are aimed at calls in this run
+	aimers        []*aimer    // one for each kind of fault that is aimed at calls in this run
 	published     []publication
 	taps          []func(Exchange)
 	rareState     rareState

@@ -30,8 +30,8 @@ func (e *endpoint) accept() {
 	}
 }
 
-// admit performs the handshake in a goroutine of its own, so that a slow peer does not delay others. It limits
-// the number of connections, including those in their handshake.
+// admit performs the handshake in a goroutine of its own, so that a slow peer does not delay other peers. It limits the
+// number of connections, including connections that are still in their handshake.
 func (e *endpoint) admit(socket net.Conn) {
 	e.mu.Lock()
 	crowded := len(e.conns)+e.handshaking >= e.node.config.Connections

@@ -67,7 +67,7 @@ func (b *batcher) fill(out []byte) []byte {
 			before := len(out)
 			out = b.frame(out, core.Class(class), q.first())
 			if len(out) == before {
-				break // the window is full: less urgent classes have their own
+				break // this class's window is full; less urgent classes have their own windows
 			}
 		}
 	}
@@ -142,7 +142,7 @@ func (q *bodies) drop() {
 	q.head++
 }
 
-// refill adds the incoming messages, and returns empty storage for the next ones.
+// refill adds the incoming messages, and returns empty storage for the next incoming messages.
 func (q *bodies) refill(incoming [][]byte) [][]byte {
 	if len(incoming) == 0 {
 		return incoming

@@ -61,7 +61,7 @@ func TestShortMessagesShareABatch(t *testing.T) {
 	require.Equal(t, 4, batches, "1,000 messages of 108 bytes are four batches of 32 KiB")
 }
 
-func TestFullWindowHoldsItsClassAlone(t *testing.T) {
+func TestFullWindowBlocksOnlyItsClass(t *testing.T) {
 	b := newBatcher(100 + messageCost)
 	put(b, core.High, make([]byte, 100), make([]byte, 1))
 	put(b, core.Low, make([]byte, 100))
@@ -158,7 +158,7 @@ func TestOutboxWakesAnIdleWriterOnce(t *testing.T) {
 	require.True(t, drained)
 }
 
-func TestRestingConnectionGivesItsStorageBack(t *testing.T) {
+func TestIdleConnectionReleasesItsBuffers(t *testing.T) {
 	o, b := newOutbox(Config{QueueMessages: 1000, QueueBytes: 1000}), newBatcher(1<<20)
 	for range 2 { // once for each of the two slices that are used alternately
 		for range 500 {

@@ -61,7 +61,7 @@ func BenchmarkOneWay(b *testing.B) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "msg/s")
 }
 
-// BenchmarkEcho has 64 callers, each of which waits for the answer to its 100 bytes before it sends again.
+// BenchmarkEcho has 64 callers, each of which waits for the reply to its 100 bytes before it sends again.
 func BenchmarkEcho(b *testing.B) {
 	const callers = 64
 	client, from := benchNode(b, "a")

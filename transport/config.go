@@ -12,7 +12,8 @@ import (
 
 // Config describes a node. Only Name is required; a zero in any other field means its default.
 type Config struct {
-	// Name is what peers see as `from`: 1 to 128 bytes, without ':', spaces and control characters.
+	// Name is the sender's address that Recv returns at peers: 1 to 128 bytes, without ':', spaces and control
+	// characters.
 	Name string
 	// Role is sent to peers, for their logs: up to 64 bytes of the same characters. It may be empty.
 	Role string
@@ -42,12 +43,12 @@ type Config struct {
 	// Connections bounds the connections of an endpoint: 1 to 1,048,576, default 4,096.
 	Connections int
 
-	// HandshakeTimeout bounds a dial and the exchange of hellos. Default 5 s, at least 1 ms. The lookup of a name has
-	// 30 s of its own.
+	// HandshakeTimeout bounds a dial and the exchange of hellos. Default 5 s, at least 1 ms. The DNS lookup has a
+	// separate timeout of 30 s.
 	HandshakeTimeout time.Duration
 	// KeepAlive is how long a connection may be silent although it is pinged. From then on, the side that has dialled
-	// replaces it as soon as the peer responds on a new one. A connection that stays silent for four times as long is
-	// closed. Default 5 s, at least 1 ms.
+	// replaces the connection as soon as the peer responds on a new connection. A connection that stays silent for four
+	// times as long is closed. Default 5 s, at least 1 ms.
 	KeepAlive time.Duration
 	// BackoffMin and BackoffMax limit the time before an address is dialled again after a failed dial. It doubles
 	// with each failure and has jitter. Defaults 50 ms and 2 s.

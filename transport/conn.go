@@ -90,7 +90,8 @@ func (c *conn) end(cause error) {
 		close(c.dead)
 		orderly := cause == nil || errors.Is(cause, io.EOF)
 		if !orderly {
-			_ = tcpOf(c.net).Close() // TLS would first try to send that it ends, and could wait for a peer that is gone
+			// Closing the TLS layer would first send an alert, and could wait for a peer that is gone.
+			_ = tcpOf(c.net).Close()
 		}
 		_ = c.net.Close()
 		count := &c.endpoint.node.count

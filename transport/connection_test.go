@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// rawDials numbers the dials of the peers that tests play.
+// rawDials numbers the dials of the fake peers in these tests.
 var rawDials atomic.Uint64
 
 // skipTurn reads the turn frame that a node sends first on a connection.
@@ -30,7 +30,7 @@ func skipTurn(t *testing.T, socket net.Conn) {
 	require.Equal(t, rawFrame(turn, 0, size), frame[:8])
 }
 
-// rawHello returns the hello frame of a peer that the test plays, written byte by byte.
+// rawHello returns the hello frame of a fake peer, written byte by byte.
 func rawHello(low, high uint16, endpoint uint64, name string) []byte {
 	payload := []byte("wtun")
 	payload = binary.LittleEndian.AppendUint16(payload, low)
@@ -117,7 +117,7 @@ func TestIncompatiblePeerGetsAMessageWithBothVersions(t *testing.T) {
 	})
 }
 
-func TestStrangersAreTurnedAway(t *testing.T) {
+func TestPeersWithoutAValidHelloAreRefused(t *testing.T) {
 	for name, first := range map[string][]byte{
 		"silent":          nil,
 		"speaks HTTP":     []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
@@ -200,7 +200,7 @@ func TestRacingFirstSendsDialOnce(t *testing.T) {
 	}
 }
 
-func TestHalfOpenConnectionIsGivenUpAndMadeAnew(t *testing.T) {
+func TestHalfOpenConnectionIsClosedAndRedialled(t *testing.T) {
 	t.Parallel()
 	logA, logB := newRecords(), newRecords()
 	// On a busy machine, nodes with shorter intervals would also give up a connection that works.
@@ -222,15 +222,15 @@ func TestHalfOpenConnectionIsGivenUpAndMadeAnew(t *testing.T) {
 	receive(t, from, "answer")
 }
 
-// TestIdleConnectionIsKept: a pong keeps a connection alive. The peer answers more pings than a silent peer would
-// survive. On a busy machine its answers may come too late for a short interval, so it has longer ones, too.
+// TestIdleConnectionIsKept: a pong keeps a connection alive. The peer responds to more pings than a silent peer would
+// survive. On a busy machine its pongs may come too late for a short interval, so the test also tries longer intervals.
 func TestIdleConnectionIsKept(t *testing.T) {
 	for interval := 25 * time.Millisecond; !survivesPings(t, interval); interval *= 4 {
 		require.Less(t, interval, 5*time.Second)
 	}
 }
 
-// survivesPings answers the pings of a node, and reports whether the node keeps the connection.
+// survivesPings responds to the pings of a node, and reports whether the node keeps the connection.
 func survivesPings(t *testing.T, interval time.Duration) bool {
 	const ping, pong = 3, 4
 	n := newNode(t, transport.Config{Name: "n", KeepAlive: interval})
@@ -251,7 +251,7 @@ func survivesPings(t *testing.T, interval time.Duration) bool {
 	return n.Counters().HalfOpen == 0
 }
 
-func TestRefusedAddressIsLeftAloneForAWhile(t *testing.T) {
+func TestRefusedAddressIsRedialledOnlyAfterABackoff(t *testing.T) {
 	n := newNode(t, transport.Config{Name: "n", BackoffMin: time.Hour, BackoffMax: time.Hour})
 	e, gone := listen(t, n), listen(t, n)
 	require.NoError(t, gone.Close())
@@ -275,7 +275,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 	require.Equal(t, uint64(1), n.Counters().ConnectionsRefused)
 }
 
-func TestAnswersGoToTheNodeThatConnectedLast(t *testing.T) {
+func TestRepliesGoToTheNodeThatConnectedLast(t *testing.T) {
 	server := newNode(t, transport.Config{Name: "server"})
 	e := listen(t, server)
 	older, newer := newNode(t, transport.Config{Name: "twin"}), newNode(t, transport.Config{Name: "twin"})

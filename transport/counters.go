@@ -23,7 +23,7 @@ type Counters struct {
 	Dials               uint64 // attempts to connect
 	DialFailures        uint64 // attempts that failed, including failed handshakes
 	Accepted            uint64 // connections dialled by peers
-	AcceptFailures      uint64 // connections dialled by peers that failed in the handshake, and their probes
+	AcceptFailures      uint64 // connections from peers that failed in the handshake, including peers' probes
 	Incompatible        uint64 // handshakes without a common protocol version
 	ConnectionsRefused  uint64 // connections beyond Config.Connections
 	ConnectionsReplaced uint64 // connections whose peer dialled again

@@ -24,7 +24,7 @@ func OpenDisk(path string) (core.Disk, error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("disk: %w", err)
 	}
-	// The folder itself must survive a crash, too, before a file in it can.
+	// A file survives a crash only if its folder does, so sync the folder's own name.
 	if err := syncFolder(filepath.Dir(filepath.Clean(path))); err != nil && !errors.Is(err, fs.ErrPermission) {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (f folder) open(name string, flags int) (core.File, error) {
 	return file{opened}, nil
 }
 
-// pathOf returns the path of a file. A name with a folder could lead out of this one.
+// pathOf returns the path of a file. It refuses a name with a folder in it, which could lead out of the disk's folder.
 func (f folder) pathOf(name string) (string, error) {
 	if !fs.ValidPath(name) || name == "." || strings.ContainsAny(name, `/\:`) {
 		return "", fmt.Errorf("disk: %q is not the name of a file: %w", name, fs.ErrInvalid)

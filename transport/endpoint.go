@@ -26,7 +26,7 @@ type endpoint struct {
 	closing  context.Context // ends when the endpoint closes
 	stop     context.CancelFunc
 	dialer   netdial.Dialer
-	// Tests replace these two.
+	// Tests replace these two functions.
 	lookup  func(ctx context.Context, address string) ([]string, error)
 	dialTCP netdial.Connect
 

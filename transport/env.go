@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// env is the interface of a Node for its tasks, without the methods that are for the Node's owner.
+// env implements core.Env for the tasks of a Node. It hides the methods that are for the Node's owner.
 type env struct{ node *Node }
 
 var _ core.Env = env{}

@@ -48,7 +48,7 @@ func Example() {
 	// <nil> <nil>
 }
 
-// greet answers until its node is shut down.
+// greet replies to messages until its node is shut down.
 func greet(env core.Env, endpoint core.Endpoint) {
 	for {
 		from, m, err := endpoint.Recv(env.Context())

@@ -224,7 +224,7 @@ func FuzzHello(f *testing.F) {
 }
 
 // Released nodes use these numbers.
-func TestTheNumbersOnTheWireStay(t *testing.T) {
+func TestWireConstantsDoNotChange(t *testing.T) {
 	require.Equal(t, []kind{1, 2, 3, 4, 5, 6, 7, 8, 9},
 		[]kind{kindHello, kindReject, kindPing, kindPong, kindWindow, kindWhole, kindBegin, kindPart, kindTurn})
 	require.EqualValues(t, 64, messageCost)

@@ -73,7 +73,7 @@ func parseHello(b []byte) (hello, error) {
 		}
 		*text, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
 	}
-	if len(b) >= dialSize { // a hello of version 1 has none, and is refused by its version
+	if len(b) >= dialSize { // a hello of version 1 has no dial number, and is refused by its version
 		h.dial = binary.LittleEndian.Uint64(b)
 	}
 	return h, h.check()

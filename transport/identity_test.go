@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-func TestAPeerWithACertificateCannotPassForAnother(t *testing.T) {
+func TestAPeerWithACertificateCannotImpersonateAnother(t *testing.T) {
 	theirs := hello{endpoint: 7, name: "manager"}
 	manager := identity{peer: &core.Peer{Name: "m", Role: "manager"}}
 	again := identity{peer: &core.Peer{Name: "m", Role: "manager"}} // a renewed certificate

@@ -15,11 +15,11 @@ type inbox struct {
 	mu     sync.Mutex
 	closed bool
 	queues [core.ClassCount]messageRing
-	passed [core.ClassCount]int // messages taken while one of this class was waiting
+	passed [core.ClassCount]int // by class: messages of other classes that were taken while this class was waiting
 }
 
-// maxPassed bounds how many messages are taken before one that waits, because their classes are more urgent. Without a
-// bound, a flood of heartbeats would keep a node from ever receiving work.
+// maxPassed bounds how many messages of more urgent classes may overtake a waiting message. Without a bound, a flood of
+// heartbeats would keep a node from ever receiving work.
 const maxPassed = 32
 
 // receivedMessage is a message and the connection that its window belongs to.
@@ -28,9 +28,8 @@ type receivedMessage struct {
 	body []byte
 }
 
-// put adds messages that a connection received. It returns false, and adds nothing, if the endpoint is closed, if
-// the connection has ended, or if its peer has already sent on a newer one: then the messages would be out of
-// order.
+// put adds messages that a connection received. It returns false, and adds nothing, if the endpoint is closed, if the
+// connection has ended, or if its peer has already sent on a newer connection: then the messages would be out of order.
 func (in *inbox) put(from *conn, batch []core.Message) bool {
 	in.mu.Lock()
 	if in.closed {
@@ -84,8 +83,8 @@ func (in *inbox) take(ctx context.Context) (core.Address, core.Message, error) {
 	}
 }
 
-// next returns the class of the next message, or -1 if none waits: the most urgent class, unless another one was passed
-// over too often. Called under the lock.
+// next returns the class of the next message, or -1 if none waits: the most urgent class, unless another class was
+// passed over too often. The caller holds the lock.
 func (in *inbox) next() int {
 	next := -1
 	for class := range in.queues {

@@ -62,7 +62,7 @@ func TestTakeGivesTheMostUrgentFirst(t *testing.T) {
 func TestAFloodOfUrgentMessagesLeavesRoomForOthers(t *testing.T) {
 	in, connection := testInbox(t)
 	c := connection(&peer{})
-	flood := make([]core.Message, 10*maxPassed) // critical ones
+	flood := make([]core.Message, 10*maxPassed) // of the critical class
 	in.put(c, append(flood, core.Message{Class: core.Normal}, core.Message{Class: core.Low}))
 	var taken [core.ClassCount]int
 	for range maxPassed + 2 {

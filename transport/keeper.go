@@ -103,8 +103,8 @@ func (e *endpoint) dialAny(ctx context.Context, address string) (net.Conn, error
 }
 
 // probe reports whether a running process is behind a new socket, and closes the socket. The kernel also accepts
-// connections for a paused process. But only a running one closes a connection that ends before its handshake, as nodes
-// of all versions do. A hello would make the peer drop the old connection.
+// connections for a paused process. But only a running process closes a connection that ends before its handshake, as
+// nodes of all versions do. The probe sends no hello, which would make the peer drop the old connection.
 func (e *endpoint) probe(socket net.Conn) bool {
 	defer socket.Close()
 	stop := context.AfterFunc(e.closing, func() { _ = socket.Close() })

@@ -26,7 +26,7 @@ type fakeNetwork struct {
 type faults struct {
 	resolved    []string // what "name:1" resolves to
 	lookupTime  time.Duration
-	stuckBefore time.Time // connections that were made before carry no more data
+	stuckBefore time.Time // connections that were made before this time carry no more data
 	downUntil   time.Time // requests for a connection to "a:1" are lost
 	pausedUntil time.Time // the servers read nothing
 }

@@ -40,7 +40,7 @@ type Node struct {
 	stopping  bool
 }
 
-// New returns a running node without tasks or endpoints. End it with Stop or Kill in any case.
+// New returns a running node without tasks or endpoints. The caller must end it with Stop or Kill.
 func New(config Config) (*Node, error) {
 	config = config.withDefaults()
 	if err := config.validate(); err != nil {

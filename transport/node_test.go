@@ -215,7 +215,7 @@ func TestStopNamesTasksThatItHadToEnd(t *testing.T) {
 	over, end := context.WithCancel(context.Background())
 	end()
 	var patience sync.WaitGroup
-	patience.Go(func() { // the time is over when only the stubborn task is left
+	patience.Go(func() { // Stop's deadline passes when only the task that ignores it is left
 		for strings.Contains(n.Wait(over).Error(), "obedient") {
 			runtime.Gosched()
 		}

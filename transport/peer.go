@@ -7,12 +7,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// peer is a remote endpoint. Its Inbound is guarded by the inbox's lock, everything else by the endpoint's.
+// peer is a remote endpoint. Its Inbound is guarded by the inbox's lock, and all other fields by the endpoint's lock.
 type peer = peers.Peer[*conn]
 
 var errReplaced = errors.New("the peer has connected anew")
 
-// attach registers a connection and starts it, unless its peer has dialled a later one.
+// attach registers a connection and starts it, unless its peer has dialled a later connection.
 func (e *endpoint) attach(c *conn, greeting peers.Greeting[*conn]) error {
 	e.mu.Lock()
 	switch {

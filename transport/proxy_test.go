@@ -88,7 +88,7 @@ func (p *proxy) passing() <-chan struct{} {
 	return p.gate
 }
 
-// stall holds back everything, both bytes and the end of a connection.
+// stall blocks everything, both bytes and the end of a connection.
 func (p *proxy) stall() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

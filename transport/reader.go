@@ -109,8 +109,8 @@ func (r *reader) frame() error {
 	return nil
 }
 
-// turn reads the number of the connection's turn to carry the peer's messages. It may arrive only once, and
-// before them.
+// turn reads the connection's turn: a sequence number that orders the connections on which the peer sends. It may
+// arrive only once, and before any message.
 func (r *reader) turn(h header) error {
 	b := make([]byte, turnSize)
 	if h.length != turnSize || r.conn.turn != 0 {

@@ -82,7 +82,7 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 			if c.from == hasty && unreachable.Reason == "no response within 50ms" {
 				return // a busy machine has not even connected by then
 			}
-			if c.want != "" { // else it depends on which of two closes comes first
+			if c.want != "" { // otherwise the reason depends on which side closes first
 				require.EqualError(t, err, "cannot reach "+string(c.to)+": "+c.want)
 			}
 		})

@@ -12,14 +12,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// greeted is a connection whose hello was answered by the accepting side, which has not attached it yet.
+// greeted is a connection to whose hello the accepting side has responded, but which that side has not attached yet.
 type greeted struct {
 	socket   net.Conn
 	theirs   hello
 	greeting peers.Greeting[*conn]
 }
 
-// greetFrom plays a peer that dials with the number dial, and returns when its hello has been answered.
+// greetFrom acts as a peer that dials with the number dial, and returns when it has the response to its hello.
 func greetFrom(t *testing.T, e *endpoint, dial uint64) greeted {
 	t.Helper()
 	here, there := net.Pipe()
@@ -52,8 +52,8 @@ func TestAConnectionAttachedLateDoesNotReplaceTheLaterOne(t *testing.T) {
 	require.Equal(t, uint64(1), e.node.Counters().ConnectionsReplaced)
 }
 
-// A reader that has read messages and delivers them late must not do so after messages of the connection that
-// replaced its own.
+// A reader may deliver messages some time after it has read them. They must not arrive after messages of the connection
+// that has replaced the reader's connection.
 func TestNothingArrivesFromAReplacedConnection(t *testing.T) {
 	e, _ := pair(t)
 	first, second := greetFrom(t, e, 1), greetFrom(t, e, 2)

@@ -9,7 +9,7 @@ import (
 // The payload of a reject frame is text. Peers act on these two reasons, so their wording is a frozen part of the
 // protocol.
 const (
-	// NeedsCertificate is the reason that a node gets if it connects to one with TLS, and has no certificate.
+	// NeedsCertificate is the reason that a node without a certificate gets if it connects to a node with TLS.
 	NeedsCertificate   = "connections to this node need a certificate"
 	tooManyConnections = "too many connections"
 )

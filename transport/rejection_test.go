@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// The payloads are those of released nodes.
+// Released versions send these payloads.
 func TestRejectionsDecodeToSentinels(t *testing.T) {
 	for payload, want := range map[string]struct{ permanent, needsCertificate bool }{
 		"too many connections":                        {false, false},

@@ -16,10 +16,10 @@ type route struct {
 	peer      *peer         // the peer that was reached; nil before the first success
 	dialling  chan struct{} // closed when the current attempt ends; nil when there is none
 	err       error         // why the last attempt failed, an UnreachableError; nil after a success
-	failures  int           // in a row
+	failures  int           // the number of failed attempts in a row
 	earliest  time.Time     // no attempt before this time
 	suggested []string      // replaces the lookup of the next attempt; usually nil
-	stage     atomic.Uint32 // of the current or last attempt
+	stage     atomic.Uint32 // the stage of the current or last attempt
 }
 
 // The stages of a dial.
@@ -82,7 +82,7 @@ func (e *endpoint) reach(ctx context.Context, to core.Address) (*conn, error) {
 	return nil, &core.UnreachableError{Address: to, Reason: "the connection ended at once"}
 }
 
-// dialling returns a channel that is closed when the current attempt has ended, and starts one if there is none.
+// dialling returns a channel that is closed when the current attempt has ended, and starts an attempt if there is none.
 // It returns nil if there is a connection by now.
 func (e *endpoint) dialling(to core.Address) (<-chan struct{}, error) {
 	e.mu.Lock()
@@ -128,7 +128,7 @@ func (e *endpoint) dropOldRoutes() {
 	}
 }
 
-// dial makes one attempt and notifies those who wait for it.
+// dial makes one attempt and notifies the callers that wait for it.
 func (e *endpoint) dial(to core.Address, addresses []string, r *route) {
 	defer e.node.network.Done()
 	e.node.count.dials.Add(1)

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// sendTries is the maximum number of connections that a Send tries, when each one that it finds has just ended.
+// sendTries is the maximum number of connections that a Send tries, if each connection that it finds has just ended.
 const sendTries = 3
 
 func (e *endpoint) Send(ctx context.Context, to core.Address, m core.Message) error {

@@ -13,8 +13,8 @@ const (
 	unsentBytes     = 16 << 10 // At 1 Mbit/s, sending this much plus one batch takes less than a heartbeat interval.
 )
 
-// tune limits the data that is written but not yet sent, so that a critical message does not wait behind
-// megabytes of others in the kernel's buffer. If it fails, only the delay is longer.
+// tune limits the data that is written but not yet sent, so that a critical message does not wait behind megabytes of
+// other messages in the kernel's buffer. If tuning fails, critical messages only wait longer.
 func tune(socket net.Conn) {
 	tcp, ok := socket.(*net.TCPConn)
 	if !ok {

@@ -21,18 +21,20 @@ import (
 
 // TLS encrypts the connections of a node. Both sides need a certificate: peers without TLS are refused.
 type TLS struct {
-	// Certificate returns the node's certificate. It is called for each connection, so a renewed one takes effect with
-	// the next. A connection ends when the certificate of its peer does, and the next Send connects again.
+	// Certificate returns the node's certificate. It is called for each connection, so a renewed certificate takes
+	// effect with the next connection. A connection ends when its peer's certificate expires, and the next Send
+	// connects again.
 	Certificate func() (*tls.Certificate, error)
-	// Identify returns who the peer is, or why it is refused; the peer receives the text of the error, too. chain are
-	// the certificates that the peer has sent, its own first; there may be none. Package tls has made sure that the
-	// peer has the key of the first one, and nothing else. With an error, the peer is who it seems to be, for logs.
+	// Identify returns who the peer is, or why it is refused; the peer receives the text of the error, too. chain has
+	// the certificates that the peer has sent, its own first; it may be empty. Package tls has verified only that the
+	// peer has the key of the first certificate. With an error, Identify returns the peer's claimed identity, for logs.
 	// dialled is true if this node has dialled the peer.
 	Identify func(chain []*x509.Certificate, dialled bool) (core.Peer, error)
-	// Recheck returns why a peer is no longer accepted, which ends its connection. It is called once in
-	// Config.KeepAlive for each connection; nil: only the end of the certificate counts.
+	// Recheck returns an error if a connected peer is not accepted any more, which ends its connection. It is called
+	// once every Config.KeepAlive for each connection. If it is nil, only the expiry of the certificate ends a
+	// connection.
 	Recheck func(core.Peer) error
-	// Now is the time by which certificates end; nil: that of the machine.
+	// Now returns the time against which certificates expire; nil means the machine's clock.
 	Now func() time.Time
 	// Serve handles the connections of other protocols, by their names in TLS (ALPN). Their peers are not identified.
 	// ctx ends with the endpoint and after Config.HandshakeTimeout; the connection is closed after the call.
@@ -72,7 +74,7 @@ func (t *TLS) config() *tls.Config {
 // identity is what is known about a peer with a certificate.
 type identity struct {
 	peer  *core.Peer
-	until time.Time // when its certificate ends
+	until time.Time // when the peer's certificate expires
 }
 
 // id returns the number by which a peer is recognized when it reconnects. The peer chooses the ID in its hello itself,
@@ -85,7 +87,7 @@ func (i identity) id(theirs hello) uint64 {
 	return binary.LittleEndian.Uint64(sum[:])
 }
 
-// refusedError says why one side refused the other. Both know the text.
+// refusedError says why one side refused the other. Both sides get the same text.
 type refusedError struct {
 	cause  error
 	byPeer bool
@@ -199,7 +201,7 @@ func refuse(socket net.Conn, cause error) {
 	_, _ = io.CopyN(io.Discard, socket, 64<<10)
 }
 
-// checkCertificate returns why the certificate of a connection's peer no longer counts.
+// checkCertificate returns an error if the certificate of a connection's peer has expired or is not accepted any more.
 func (c *conn) checkCertificate() error {
 	t := c.endpoint.node.config.TLS
 	if t == nil {

@@ -23,7 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// certificate returns a self-signed certificate for a day.
+// certificate returns a self-signed certificate that is valid for a day.
 func certificate(t *testing.T, name string) *tls.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -145,7 +145,7 @@ func TestAConnectionEndsWhenTheCertificateOfItsPeerNoLongerCounts(t *testing.T) 
 			arrives("second")
 		}
 		cause.Store(false)
-		sendUntilItArrives("third") // until the sender has noticed, too
+		sendUntilItArrives("third") // repeats until the sender has noticed the end of the connection, too
 	}
 }
 

@@ -36,7 +36,7 @@ func (c *conn) write() {
 		}
 		select {
 		case <-c.out.wake:
-			runtime.Gosched() // lets others that are about to send add to this batch
+			runtime.Gosched() // lets goroutines that are about to send add to this batch
 		case <-c.dead:
 			return
 		}

@@ -24,14 +24,14 @@ func Sometimes(condition bool, name string) {
 	}
 }
 
-// Reachable asserts that some run comes here.
+// Reachable asserts that some run reaches this call.
 func Reachable(name string) {
 	if reports != "" {
 		report("Reachable", true, name)
 	}
 }
 
-// Unreachable asserts that no run comes here.
+// Unreachable asserts that no run reaches this call.
 func Unreachable(name string) {
 	if reports != "" {
 		report("Unreachable", false, name)

@@ -17,7 +17,8 @@ func all(condition bool) {
 	Unreachable("d")
 }
 
-// search makes the process one of a search until the test ends, and returns the file with its reports.
+// search makes the process behave as if `windtunnel test` had started it, until the test ends. It returns the file that
+// receives the reports.
 func search(tb testing.TB) string {
 	tb.Helper()
 	reports = filepath.Join(tb.TempDir(), "reports")

@@ -71,7 +71,7 @@ func (r *Run) bodyState() (state, stack string, descendants []string) {
 	return goroutines.Family(fmt.Sprintf("check.(*Run).call(%p", r))
 }
 
-// waitsForOther reports whether a goroutine in this state can only be continued by another one.
+// waitsForOther reports whether a goroutine in this state can only be unblocked by another goroutine.
 func waitsForOther(state string) bool {
 	for _, waiting := range [...]string{"chan ", "select", "sync.", "semacquire"} {
 		if strings.HasPrefix(state, waiting) {

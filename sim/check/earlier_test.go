@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// hindsight objects to the second fact, because of the first one, but only at the end of the run.
+// hindsight is an invariant that the second fact violates, because of the first fact. It reports that only at the end
+// of the run.
 type hindsight struct{ seen []check.Observation }
 
 func (*hindsight) Name() string { return "hindsight" }

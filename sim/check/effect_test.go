@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-func TestSeenEffectOfACallWithoutAnswerHappenedByThen(t *testing.T) {
+func TestACallWithoutAResponseEndsAtItsObservedEffect(t *testing.T) {
 	for described, want := range map[bool]check.Judgement{false: check.Ok, true: check.Illegal} {
 		h := check.NewHistory(nil)
 		op := h.Call(0, write{1})
@@ -125,7 +125,7 @@ func TestNotedFactsAreEffects(t *testing.T) {
 	assert.Equal(t, "the register", o.Failure.Key)
 }
 
-// arbitrary returns two equal histories of a register with arbitrary answers. told also has arbitrary effects,
+// arbitrary returns two equal histories of a register with arbitrary responses. described also has arbitrary effects,
 // true or not; bare has none.
 func arbitrary(t *rapid.T, limit int) (described, bare *check.History) {
 	described, bare = check.NewHistory(nil), check.NewHistory(nil)
@@ -153,7 +153,7 @@ func arbitrary(t *rapid.T, limit int) (described, bare *check.History) {
 	return described, bare
 }
 
-func TestNoWordOfEffectsMakesAnIllegalHistoryLegal(t *testing.T) {
+func TestRecordedEffectsNeverMakeAnIllegalHistoryLegal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		described, bare := arbitrary(t, 6)
 		if check.Linearizable(register, described, 0) == check.Ok {
@@ -197,7 +197,7 @@ func contextual(s step) func(ctx context.Context, state, input, output any) (boo
 	return func(_ context.Context, state, input, output any) (bool, any) { return s(state, input, output) }
 }
 
-func TestModelIsOnlyAskedForWhatItHas(t *testing.T) {
+func TestOptionalModelFunctionsMayBeNil(t *testing.T) {
 	// Neither Equal nor Partition, and StepContext instead of Step.
 	m := porcupine.Model{Init: register.Init, StepContext: contextual(register.Step)}
 	h := check.NewHistory(nil)

@@ -18,7 +18,7 @@ import (
 type write struct{ value int }
 type read struct{}
 
-// register is a number that is read and written. An operation without an answer may have happened.
+// register is a number that is read and written. An operation without a response may have happened.
 var register = porcupine.Model{
 	Init: func() any { return 0 },
 	Step: func(state, input, output any) (bool, any) {
@@ -113,7 +113,7 @@ func TestUndecidedHistoryIsReportedAsUnknown(t *testing.T) {
 	assert.Equal(t, "unknown", fmt.Sprint(check.Unknown))
 }
 
-func TestKeptRunKeepsWhatWasJudged(t *testing.T) {
+func TestRunWithATraceKeepsItsJudgedHistories(t *testing.T) {
 	body := func(r *check.Run) {
 		h := r.NewHistory()
 		inTask(r, func(env core.Env) {

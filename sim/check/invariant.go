@@ -30,7 +30,7 @@ type Scanner interface {
 type Broken struct {
 	Invariant string
 	Cause     error
-	Last      Observation // the fact that violated it; zero if a scan or the end did
+	Last      Observation // the fact that violated the invariant; zero if Scan or End found the violation
 }
 
 func (b *Broken) Error() string { return fmt.Sprintf("invariant %q broken: %v", b.Invariant, b.Cause) }

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// atMost holds if a fact was noted at most most times, and at least once by the end.
+// atMost holds if the number of noted facts never exceeds its field most, and is at least 1 by the end.
 type atMost struct {
 	fact  fact
 	limit int
@@ -72,7 +72,7 @@ func TestBrokenInvariantEndsTheRunAtThatStep(t *testing.T) {
 	assert.Equal(t, f.At, o.Virtual)
 }
 
-func TestInvariantMayAskForWhatMustHaveHappened(t *testing.T) {
+func TestInvariantMayFailAtTheEndOfTheRun(t *testing.T) {
 	o := run(func(r *check.Run) {
 		r.Hold(&atMost{fact: "stop", limit: 2})
 		inTask(r, noting(10))
@@ -89,7 +89,7 @@ func TestInvariantThatHoldsIsSilent(t *testing.T) {
 	assert.Nil(t, o.Failure)
 }
 
-func TestScannersLookWhileTheRunGoesOnAndAtItsEnd(t *testing.T) {
+func TestScannersRunPeriodicallyAndAtTheEnd(t *testing.T) {
 	looks := 0
 	look := func() error { looks++; return nil }
 	o := run(func(r *check.Run) {
@@ -149,7 +149,7 @@ func TestRunTakesFactsOfRealNodes(t *testing.T) {
 	assert.Equal(t, "real", o.Failure.Who)
 }
 
-func TestNobodyIsAskedOnceAnInvariantBroke(t *testing.T) {
+func TestNoInvariantIsCalledAfterAViolation(t *testing.T) {
 	first, second := &atMost{fact: "go", limit: 0}, &atMost{fact: "go", limit: 0}
 	judge := check.NewJudge(first, second)
 	broken := judge.Observe(check.Observation{Node: "a", Event: fact("go")})

@@ -19,7 +19,7 @@ import (
 
 // Common mistakes of beginners: each one fails the run with a message that says what to write instead.
 
-func TestWorldThatIsNotTheRunsIsRefused(t *testing.T) {
+func TestWorldNotCreatedByTheRunIsRefused(t *testing.T) {
 	o := run(func(*check.Run) {
 		w := sim.NewWorld(sim.Config{})
 		w.Workload(w.AddNode("n1", nil), "work", func(core.Env) { panic("a bug") })

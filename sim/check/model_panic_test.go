@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// carelessCounters returns a model of one counter for each client that does not expect NoAnswer, and the line that
-// panics for it.
+// carelessCounters returns a model with one counter for each client. The model panics on the output NoAnswer, and place
+// is the line of that panic.
 func carelessCounters() (m porcupine.Model, place string) {
 	_, _, line, _ := runtime.Caller(0)
 	m.Step = func(state, _, output any) (bool, any) { return output.(int) == state.(int)+1, state.(int) + 1 }
@@ -31,7 +31,8 @@ func carelessCounters() (m porcupine.Model, place string) {
 	return m, fmt.Sprint("sim/check/model_panic_test.go:", line+1)
 }
 
-// lostIncrement returns a history whose open operation only a search passes to the model.
+// lostIncrement returns a history with an operation that has no response. Only a full search for an order passes that
+// operation to the model.
 func lostIncrement() *check.History {
 	h := check.NewHistory(nil)
 	h.Call(0, "add")

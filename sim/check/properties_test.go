@@ -54,7 +54,7 @@ func TestAlwaysLooksAfterEveryStep(t *testing.T) {
 	assert.Equal(t, "none at all", o.Failure.Message, "a scan does not see it")
 }
 
-func TestAlwaysMayBeHeldOnceItsWorldIsThere(t *testing.T) {
+func TestAlwaysMayBeAddedAfterItsWorldIsCreated(t *testing.T) {
 	looks := 0
 	o := run(func(r *check.Run) {
 		w := r.World(sim.Config{})
@@ -79,8 +79,8 @@ func TestUnreachableFailsByItsName(t *testing.T) {
 	assert.Equal(t, "n1/work", o.Failure.Who)
 }
 
-// recovering has one node, which is down until the last fault ends at about +10s, and then needs the time
-// serves until it is ready. The run takes the time lasts.
+// recovering runs one node, which is down until the last fault ends at about +10s. The parameter serves is how long the
+// node then needs to become ready, and lasts is the length of the run.
 func recovering(serves, lasts time.Duration, healed check.Healed) explore.Outcome {
 	settings := check.Settings{Name: "recovering", Chooser: choice.NewSeeded(3)}
 	return check.Execute(settings, func(r *check.Run) {

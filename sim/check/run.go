@@ -19,8 +19,9 @@ type Observation = sim.Observation
 // scanEvery is the number of steps between two calls of Scanner.Scan.
 const scanEvery = 256
 
-// Run is one run of a scenario. It serves testify as its T: an assertion that fails in a simulated task, a
-// callback or the body ends the run, and the first one is the run's failure. Any goroutine may use it.
+// Run is one run of a scenario. Pass it to testify in place of a *testing.T: an assertion that fails in a simulated
+// task, a callback or the body ends the run, and the first failed assertion is the run's failure. Any goroutine may use
+// it.
 type Run struct {
 	name    string
 	chooser choice.Chooser
@@ -178,8 +179,8 @@ func Draw[T any](r *Run, name string, values ...T) T {
 	return values[at]
 }
 
-// DrawSeed returns a seed for a random number generator outside the World, such as that of a library, by a recorded
-// choice. The default is 0. Calls with the same name return the same seed in one run.
+// DrawSeed returns a seed for a random number generator outside the World, such as a library's own generator, by a
+// recorded choice. The default is 0. Calls with the same name return the same seed in one run.
 func DrawSeed(r *Run, name string) uint64 {
 	stream := choice.NewStream(choice.Seed, "draw "+name)
 	seed := stream.Ask(r.chooser, 1<<31-1, nil)

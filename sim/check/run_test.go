@@ -68,7 +68,7 @@ func TestRequireInATaskEndsTheRunAtThatStep(t *testing.T) {
 	assert.False(t, after)
 }
 
-func TestAssertInATaskLetsTheStepGoOn(t *testing.T) {
+func TestAssertInATaskLetsTheStepFinish(t *testing.T) {
 	sameStep, nextStep := false, false
 	o := run(func(r *check.Run) {
 		inTask(r, func(env core.Env) {
@@ -138,7 +138,7 @@ func TestPanicIsAFailureAtItsPlace(t *testing.T) {
 	assert.Equal(t, "n1/work", inside.Who)
 }
 
-func TestWhatTheWorldFindsIsTheRuns(t *testing.T) {
+func TestFailureOfTheWorldFailsTheRun(t *testing.T) {
 	o := run(func(r *check.Run) {
 		inTask(r, func(env core.Env) { _ = env.NewSignal().Wait(env.Context(), core.Forever) })
 		r.Errorf("a consequence")
@@ -164,7 +164,7 @@ func TestDrawnValuesAreChoicesAndAreShown(t *testing.T) {
 	assert.Equal(t, map[string]int{"config draw workers 0": 2}, recorder.Answers())
 }
 
-func TestSwarmIsAboutWhatItDrew(t *testing.T) {
+func TestSwarmReportsWhatItDrew(t *testing.T) {
 	var in []string
 	body := func(r *check.Run) { in = check.Swarm(r, "operations", "read", "write", "cancel") }
 	defaults := check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, body)
@@ -186,7 +186,7 @@ func TestSwarmIsAboutWhatItDrew(t *testing.T) {
 	assert.Len(t, seen, 8, "every subset: %v", seen)
 }
 
-func TestWorldsOfOneRunChooseApart(t *testing.T) {
+func TestWorldsOfOneRunHaveSeparateChoices(t *testing.T) {
 	recorder := choice.NewRecorder(choice.NewSeeded(3))
 	o := check.Execute(check.Settings{Chooser: recorder}, func(r *check.Run) {
 		for range 2 {
@@ -245,7 +245,7 @@ func TestKeepingATraceChangesNothing(t *testing.T) {
 	assert.ElementsMatch(t, []string{"line 1", `level=INFO msg="line 2"`}, lines)
 }
 
-func TestFailureFromARealGoroutineIsTaken(t *testing.T) {
+func TestFailureFromARealGoroutineIsRecorded(t *testing.T) {
 	o := run(func(r *check.Run) {
 		done := make(chan struct{})
 		go func() {

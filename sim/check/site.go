@@ -14,8 +14,8 @@ type site struct {
 	function string
 }
 
-// frameworkPackages lists code that is never the place of a user's failure: code that asserts, runs the assertion,
-// or panics for the type of a user's message.
+// frameworkPackages lists code that is never reported as the place of a user's failure: assertion libraries, the code
+// that runs assertions, and the code that panics if a user's message type is invalid.
 var frameworkPackages = [...]string{
 	"runtime.", "runtime/", "testing.", "reflect.", "iter.",
 	"github.com/stretchr/testify/",

@@ -24,9 +24,8 @@ func panicFrames(stack string) []stackFrame {
 	return panics[len(panics)-1]
 }
 
-// panicsOf returns the calls that led to each panic of a stack, the last panic first: a call that one panic
-// caused to run, because it was deferred, may panic again. If nothing panicked, it returns a single list of all
-// calls.
+// panicsOf returns the calls that led to each panic of a stack, the last panic first. A stack has several panics if a
+// deferred call panics while an earlier panic unwinds. If nothing panicked, it returns a single list of all calls.
 func panicsOf(stack string) [][]stackFrame {
 	lines := strings.Split(stack, "\n")
 	var panics [][]stackFrame
@@ -56,8 +55,8 @@ func panicsOf(stack string) [][]stackFrame {
 // repanicPrefix is the prefix of functions that recover a panic of the body and panic with it again.
 const repanicPrefix = "github.com/windtunnel/windtunnel/sim/simtest.rapidRun."
 
-// panicMessage describes every panic of a stack, the first one first. Only the value of the last panic is
-// known; for the others it shows the source line that panicked.
+// panicMessage describes every panic of a stack, in the order in which they occurred. Only the value of the last panic
+// is known; for earlier panics it shows the source line that panicked.
 func panicMessage(value, stack string) string {
 	panics := panicsOf(stack)
 	panics = slices.DeleteFunc(panics, func(frames []stackFrame) bool {

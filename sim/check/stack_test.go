@@ -17,7 +17,7 @@ created by github.com/windtunnel/windtunnel/sim.(*World).Run in goroutine 6
 	/nowhere/sim/loop.go:27 +0x2
 `
 
-func TestPanicOfTheKernelIsItsOwn(t *testing.T) {
+func TestPanicInTheSimulatorIsAttributedToIt(t *testing.T) {
 	frames := panicFrames(stackOfTheKernel)
 	const loop = "github.com/windtunnel/windtunnel/sim.(*World).loop"
 	assert.Equal(t, site{"loop.go:94", loop}, panicSite(frames))
@@ -37,7 +37,7 @@ example.test/user.(*T[...]).f(0xc000)
 	/nowhere/user/user.go:4 +0x1
 `
 
-func TestPanicIsOfTheUsersInnermostCall(t *testing.T) {
+func TestPanicIsAttributedToTheUsersInnermostCall(t *testing.T) {
 	frames := panicFrames(stackOfAUser)
 	assert.Equal(t, site{"user.go:4", "example.test/user.(*T[...]).f"}, panicSite(frames))
 }

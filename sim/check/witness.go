@@ -49,7 +49,7 @@ func newWitness(model porcupine.Model) *witness {
 	return w
 }
 
-// event is the effect of an operation; or, if that was not observed, its call or its return.
+// event is a point in the replay: an operation's effect or, if no effect was observed, its call or its return.
 type event struct {
 	position int64
 	kind     eventKind
@@ -89,7 +89,8 @@ func eventsOf(operations []porcupine.Operation) (events []event, ok bool) {
 		op := &operations[i]
 		switch at, seen := op.Metadata.(trace.Stamp); {
 		case !seen && op.Return == math.MaxInt64:
-			events = append(events, event{op.Return, effect, op}) // placed after all others, if it happened
+			// Without a response it is placed last, if it happened.
+			events = append(events, event{op.Return, effect, op})
 		case !seen:
 			events = append(events, event{op.Call, call, op}, event{op.Return, end, op})
 		case at.Position < op.Call || at.Position > op.Return:

@@ -11,7 +11,7 @@ type Kind uint8
 // The kinds.
 const (
 	Pick   Kind = iota // which of several ready tasks runs next: the answer is a rank, the lowest runs
-	Stall              // by how much a task runs late, as on a slow processor
+	Stall              // by how much a task runs late, as on a slow CPU
 	Delay              // how long something outside a task takes: a message, a write
 	Fault              // whether, where and for how long something breaks
 	Config             // a size or setting that is drawn once per run
@@ -69,8 +69,8 @@ func SplitKey(key string) (stream string, n uint64, ok bool) {
 // JoinKey is the opposite of SplitKey.
 func JoinKey(stream string, n uint64) string { return stream + " " + strconv.FormatUint(n, 10) }
 
-// Follower is a Chooser that keeps track of the run that it chooses for. The simulator calls StepDone at the
-// end of every step, between the questions of one step and those of the next.
+// Follower is a Chooser that keeps track of the run that it chooses for. The simulator calls StepDone at the end of
+// every step, before the first question of the next step.
 type Follower interface {
 	Chooser
 	StepDone()

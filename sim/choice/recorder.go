@@ -24,7 +24,7 @@ func (r *Recorder) Choose(c Choice) int {
 	return answer
 }
 
-// Picker returns the wrapped chooser's Picker, recorded.
+// Picker returns the wrapped chooser's Picker, wrapped so that its decisions are recorded.
 func (r *Recorder) Picker() Picker {
 	if picker := PickerOf(r.next); picker != nil {
 		return recordedPicks{r, picker}

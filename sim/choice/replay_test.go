@@ -81,7 +81,7 @@ func TestReplayerNamesWhatWasNotAskedOrIsOutOfRange(t *testing.T) {
 	require.Equal(t, before, recorded)
 }
 
-func TestReplayerAsksElsewhereWhatWasNotRecorded(t *testing.T) {
+func TestReplayerAsksItsFallbackForUnrecordedChoices(t *testing.T) {
 	program := slices.Repeat([]question{{"a", 100}}, 10)
 	seeded := run(program, NewSeeded(5))
 	changed := run(program, NewReplayer(map[string]int{"pick a 3": 42}, NewSeeded(5)))

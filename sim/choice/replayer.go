@@ -2,7 +2,7 @@ package choice
 
 import "slices"
 
-// Replayer gives recorded answers. Other questions get the default answer, or that of another chooser.
+// Replayer gives recorded answers. Other questions get the default answer, or the answer of a fallback chooser.
 type Replayer struct {
 	recorded map[string]*recorded
 	fallback Chooser // answers what was not recorded; nil: 0
@@ -40,7 +40,8 @@ func (r *Replayer) Choose(c Choice) int {
 	return r.fallback.Choose(c)
 }
 
-// NeverAsked returns the recorded keys that no question had, sorted: the program no longer makes those choices.
+// NeverAsked returns, sorted, the recorded keys that the run never asked for: the program does not make those choices
+// now.
 func (r *Replayer) NeverAsked() []string {
 	return r.keys(func(found *recorded) bool { return !found.queried })
 }

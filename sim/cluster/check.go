@@ -17,8 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// pollInterval is the virtual time between two calls of a condition. A test sees nodes only by asking them, so it
-// cannot look after every step as package check does.
+// pollInterval is the virtual time between two calls of a condition. A test can observe nodes only by sending them
+// requests, so it cannot check after every step as package check does.
 const pollInterval = 50 * time.Millisecond
 
 // runBegan is the wall-clock time at which the run began.
@@ -115,7 +115,7 @@ func (c *Cluster) undecided(name, reason string) {
 }
 
 // Always calls holds every 50 ms of virtual time, in a goroutine of its own, until the test ends. The first error fails
-// the test under the name. holds may ask nodes, and must allow for those that do not respond.
+// the test under the name. holds may send requests to nodes, and must allow for nodes that do not respond.
 //
 // There is no final call, because the test's context and clients may be closed by then. So the search lists the final
 // state as not checked, unless the test ends with a call of Eventually under the same name.
@@ -142,9 +142,9 @@ func (c *Cluster) Always(name string, holds func() error) {
 	}()
 }
 
-// Eventually calls holds every 50 ms of virtual time until it returns nil. If no call that begins within the time does,
-// it fails the test under the name, with the last error, and ends it. Call Calm first. If the call that succeeds
-// returns late, the search lists the time limit as not checked.
+// Eventually calls holds every 50 ms of virtual time until it returns nil. If no call that begins within the time limit
+// succeeds, it fails the test under the name, with the last error, and ends the test. Call Calm first. If the call that
+// succeeds returns late, the search lists the time limit as not checked.
 func (c *Cluster) Eventually(name string, within time.Duration, holds func() error) {
 	c.t.Helper()
 	for deadline := time.Now().Add(within); ; time.Sleep(min(pollInterval, time.Until(deadline))) {

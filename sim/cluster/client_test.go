@@ -17,7 +17,7 @@ func TestClientSendsHeadersCookiesAndProvidedValues(t *testing.T) {
 			fmt.Fprint(w, `{"token": "a\"/b", "orders": [{"id": 7}], "none": null}`)
 			return
 		}
-		body, _ := io.ReadAll(r.Body) // The response shows what is missing.
+		body, _ := io.ReadAll(r.Body) // A failed read shows as a wrong response.
 		fmt.Fprintln(w, r.RequestURI, r.Header.Get("Authorization"), r.Header.Get("Cookie"), string(body))
 	}))
 	defer server.Close()

@@ -25,10 +25,11 @@ type Cluster struct {
 }
 
 // New returns the cluster of a test, without nodes. Plain go test skips the test. Each subtest may have a cluster of
-// its own; parallel ones take turns. The nodes stop when the test has ended, after the cleanups that it adds later.
+// its own; parallel subtests take turns. The nodes stop when the test has ended, after any cleanups that the test adds
+// later.
 //
-// Call it first, but after t.Parallel: a function that StartFunc runs as a node begins there, in a process of its
-// own.
+// Call New at the start of the test, but after t.Parallel: the process of a node of StartFunc runs the test up to this
+// call, and then runs the node's function.
 func New(t testing.TB) *Cluster {
 	t.Helper()
 	if assigned, ok := control.AssignedFunction(); ok {

@@ -56,7 +56,7 @@ func (c *Cluster) CheckCounter(n Counter) {
 	})
 }
 
-// checkCounter returns the gravest anomaly in the history of a counter.
+// checkCounter returns the most serious anomaly in the history of a counter.
 func checkCounter(h history, staleReads bool) anomaly {
 	reads, acknowledged := successes(h.reads), successes(h.writes)
 	for _, read := range reads {

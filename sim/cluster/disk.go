@@ -7,18 +7,18 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// Disk is the disk of a node. The program takes it for the whole file system, and absolute paths lead there. Only /dev,
-// /proc and /sys belong to the machine that runs the test. What the disk lacks of /etc, /usr, /bin and /lib can be
-// read from there, too. An installed server also reads the folder of the test and other installed files; see
+// Disk is the disk of a node. The program sees it as the whole file system, so absolute paths refer to it. Only /dev,
+// /proc and /sys belong to the machine that runs the test. Files under /etc, /usr, /bin and /lib that the disk lacks
+// are read from that machine, too. An installed server also reads the folder of the test and other installed files; see
 // Node.StartServer. Postgres, MySQL and Redis keep their data in /data.
 //
-// A power cut loses what was not synced, as on ext4: names are lost in the order in which they were changed, and a
-// sync of a file makes the names durable that were changed before the file. Data is lost by pages of 4 KiB, in any
-// order, and a file may have grown without its data. Unlike on ext4, that includes a file that has replaced another
-// one without a sync: other file systems do not protect such programs. DiskOptions.Strict promises only what POSIX
-// does.
+// A power cut loses what was not synced, as on ext4: changes of file names become durable in the order in which they
+// were made, and a sync of a file makes the names durable that were changed before the file. Data is lost by pages of 4
+// KiB, in any order, and a file may have grown without its data. Unlike on ext4, that includes a file that has replaced
+// another file without a sync: other file systems do not protect such programs. DiskOptions.Strict promises only what
+// POSIX does.
 //
-// A program that meets a fault of its disk may end by itself. It is then started again.
+// A program may exit when its disk has a fault. It is then started again.
 type Disk struct{ n *Node }
 
 // Disk returns the disk of the node.
@@ -32,7 +32,7 @@ type DiskOptions struct {
 	Sector int
 }
 
-// Disks sets what kind of disks the machines have that start later.
+// Disks sets the kind of disk for the machines that start after this call.
 func (c *Cluster) Disks(o DiskOptions) {
 	c.t.Helper()
 	c.do(control.Request{Action: control.Disks, Disk: control.Disk{Strict: o.Strict, Sector: o.Sector}})
@@ -42,7 +42,7 @@ func (c *Cluster) Disks(o DiskOptions) {
 // on Linux.
 func (d *Disk) FailSync() { d.n.c.t.Helper(); d.do(control.BreakDisk, control.Disk{FailSync: 1}) }
 
-// DiskFaults are what is wrong with a disk.
+// DiskFaults describes the faults of a disk.
 type DiskFaults struct {
 	Failing int           // how many of a thousand reads, writes and syncs fail
 	Full    bool          // no file can grow

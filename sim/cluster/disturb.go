@@ -20,23 +20,23 @@ const (
 	FailingDisks Fault = "failing disk" // 0.1 to 20 % of the operations of a disk fail
 )
 
-// Holds stops a goroutine of a Go program between two of its steps, and mostly begins one of the other faults or an
-// action at its node meanwhile. Without Holds, a fault always finds every goroutine waiting, because computing takes
-// no virtual time. A hold lasts 20 or 100 ms, and up to 2.5 s if the faults include Pauses. A program has one hold at
-// a time, with at least 100 ms between holds. The search plans holds from its ninth run on, at the lines that it has
-// held least.
+// Holds stops a goroutine of a Go program between two of its steps, and usually begins one of the other faults or an
+// action at its node meanwhile. Without Holds, a fault always finds every goroutine waiting, because computing takes no
+// virtual time. A hold lasts 20 or 100 ms, and up to 2.5 s if the faults include Pauses. A program has one hold at a
+// time, with at least 100 ms between holds. The search plans holds from its ninth run on, at the lines where it has
+// tried the fewest holds.
 const Holds Fault = "hold"
 
-// These kinds hit a single reply on a TCP connection, while all other connections continue. In a ready workload, and in
-// a cluster with an installed server, Cuts includes LostReplies, SlowLinks includes StalledReplies, and Pauses includes
-// PausedReaders.
+// These kinds hit a single reply on a TCP connection, while all other connections continue. In a built-in workload such
+// as CheckRegister, and in a cluster with an installed server, Cuts includes LostReplies, SlowLinks includes
+// StalledReplies, and Pauses includes PausedReaders.
 const (
 	// LostReplies ends a connection in place of a reply, or in the middle of one.
 	LostReplies Fault = "lost reply"
 	// StalledReplies delays a reply by 20 ms to 12 s, also in a handshake.
 	StalledReplies Fault = "stalled reply"
-	// PausedReaders pauses the goroutine that has read a reply for 20 ms to 12 s. It hits the clients of installed
-	// servers, and the test itself unless that uses DisturbNodes.
+	// PausedReaders pauses a goroutine for 20 ms to 12 s just after it has read a reply. It hits the clients of
+	// installed servers, and the test itself unless the test uses DisturbNodes.
 	PausedReaders Fault = "paused reader"
 )
 

@@ -15,7 +15,7 @@
 // numbers. The search looks for seeds under which the test fails, and reports the delays that it needs.
 //
 // A machine can lose its power, and its disk then loses what the program has not synced (Disk). Disturb lets the run
-// decide which faults there are, and when. Store is the ready check for a program that stores data.
+// decide which faults there are, and when. Store is the built-in check for a program that stores data.
 //
 // Cluster.Postgres and Cluster.Redis run the installed servers as nodes. SerialEquivalence and RetrySafety check a
 // service on such a database for lost updates and for requests that take effect twice.
@@ -30,15 +30,15 @@
 // concurrently. Any error is allowed: a write that fails may have taken effect, unless the error is ErrRefused. A call
 // must not repeat a request that may have taken effect, unless the servers recognize the repetition.
 //
-// A workload waits until a write succeeds. Then the faults begin, and each server has a client that writes and one that
-// reads. Then the faults end, and the workload checks the recovery: it reads, writes and reads again at each server,
+// A workload waits until a write succeeds. Then the faults begin, and each server has a writing client and a reading
+// client. Then the faults end, and the workload checks the recovery: it reads, writes and reads again at each server,
 // and checks the history. With PowerCuts, the clients then run for another second, all of Disturbed, or else of
 // Servers, lose their power at once and restart, and the recovery is checked again. The clients stop early at a
-// response that no later one can explain.
+// response that no later response can explain.
 //
-// The test fails if no server serves one of these steps within two minutes. A single server that does not is named in
-// the output of the search, and fails the test with EveryServer. Faults has no default: without it, none are injected.
-// A FaultLimit keeps them to some servers at a time, and each Action of an operator is drawn like a fault.
+// The test fails if no server serves one of these steps within two minutes. A single server that does not serve them is
+// named in the output of the search, and fails the test with EveryServer. Faults has no default: without it, none are
+// injected. A FaultLimit keeps them to some servers at a time, and each Action of an operator is drawn like a fault.
 //
 // In one run of four, the faults begin at once and disturb the first start of the servers. The first write then need
 // not succeed until the faults have ended. A program that was started before their end is restarted if it exits.
@@ -49,7 +49,7 @@
 //
 // # The machine of a node
 //
-// A node has two processors and 16 GiB, and TCP and UDP over IPv4. Time begins on 11 March 2026; a test that needs a
+// A node has two CPUs and 16 GiB, and TCP and UDP over IPv4. Time begins on 11 March 2026; a test that needs a
 // later date sleeps until then before it starts nodes. A panic, an unexpected exit, and a runtime error that net/http
 // recovers in a handler fail the test.
 //

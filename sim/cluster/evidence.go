@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// secondModel says that the run replays a failure that was recorded before checks required successful operations. It is
-// read once, because reading the environment in a test would renumber the points of its schedule.
+// secondModel says that the run replays a failure from version 1 or 2 of the simulated machine, whose checks did not
+// require successful operations. It is read once, because reading the environment in a test would renumber the points
+// of its schedule.
 var secondModel = os.Getenv(control.SecondModelVariable) != ""
 
 // requireResponse handles a history in which no operation has returned, which every model explains. Faults or the seed

@@ -57,7 +57,7 @@ func (s snapshot) addTables(db *Postgres) {
 // A value is compared word by word, so that a timestamp in a JSON document does not hide the rest of it.
 var wordPattern = regexp.MustCompile(`[^\s,"'{}\[\]()]+`)
 
-// wordPlace is a word of the values in a column.
+// wordPlace identifies a word position within the values of one column.
 type wordPlace struct {
 	table        string
 	column, word int
@@ -82,7 +82,7 @@ func (s snapshot) words() map[wordPlace][]string {
 	return all
 }
 
-// volatile returns the places at which another run of the same requests has other words.
+// volatile returns the places whose words differ in again, which is another run of the same requests.
 func (s snapshot) volatile(again snapshot) map[wordPlace]bool {
 	places, others := map[wordPlace]bool{}, again.words()
 	for place, words := range s.words() {

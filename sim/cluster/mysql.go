@@ -17,7 +17,7 @@ type MySQL struct {
 	database string
 }
 
-// DatabaseOption is the name of PostgresOption that suits both servers.
+// DatabaseOption is an alias of PostgresOption, whose options also apply to MySQL.
 type DatabaseOption = PostgresOption
 
 // MySQL adds a machine and starts the installed MySQL or MariaDB on it, as StartServer does. It accepts connections on
@@ -58,7 +58,7 @@ func (m *MySQL) DSN() string { return fmt.Sprintf("root@tcp(%s)/%s", m.Address()
 // URL returns "mysql://root@NAME:3306/app".
 func (m *MySQL) URL() string { return fmt.Sprintf("mysql://root@%s/%s", m.Address(), m.database) }
 
-// Query runs statements in the database app, on a new connection. It returns the rows of the last one that has a
+// Query runs statements in the database app, on a new connection. It returns the rows of the last statement that has a
 // result, as the server formats their values; NULL is "NULL". An error ends the test, so call Calm first.
 func (m *MySQL) Query(sql string) [][]string {
 	m.c.t.Helper()

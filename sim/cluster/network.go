@@ -6,9 +6,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// Partition separates nodes from all others, and from the test. They still reach each other. Connections stay, and what
-// is sent over them arrives after Heal, unless their keep-alive or TCP_USER_TIMEOUT ends them first, as on Linux.
-// Several partitions add up.
+// Partition separates the given nodes from all other nodes, and from the test. They still reach each other. Connections
+// stay open, and what is sent over them arrives after Heal, unless their keep-alive or TCP_USER_TIMEOUT ends them
+// first, as on Linux. Several partitions can be in force at once.
 func (c *Cluster) Partition(side ...*Node) {
 	c.t.Helper()
 	c.do(control.Request{Action: control.Partition, Nodes: namesOf(side)})
@@ -51,8 +51,8 @@ func (c *Cluster) Heal() {
 	c.do(control.Request{Action: control.Heal})
 }
 
-// Latency sets how long messages take, from 10µs to a minute. The seed of the run decides where between the two. By
-// default that is 500µs to 1ms. A shorter one makes the run slower.
+// Latency sets the range of the time that messages take, within 10µs to a minute. The seed of the run picks each
+// latency in that range. The default is 500µs to 1ms. A shorter latency makes the run slower.
 func (c *Cluster) Latency(minimum, maximum time.Duration) {
 	c.t.Helper()
 	c.do(control.Request{Action: control.Latency, Min: minimum, Max: maximum})

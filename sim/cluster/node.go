@@ -23,10 +23,10 @@ func (n *Node) Name() string { return n.name }
 
 // Start starts a program: a package with a main function, as go build names it, relative to the folder of the test. A
 // folder may belong to another module. With a version, as in "example.com/store/cmd/store@v1.4.0", it is the program of
-// another release. The program has the environment of the test, and finds the files that earlier ones have left: to
+// another release. The program has the environment of the test, and finds the files that earlier programs have left: to
 // upgrade a node, end its program and start the next release.
 //
-// The name of an installed program that is not written in Go, or the path of a script, starts that as StartServer does.
+// If program names an installed program that is not written in Go, or a script, Start runs it as StartServer does.
 //
 // The test fails at once if the program ends by itself, and shows what it has printed; see RestartOnExit.
 func (n *Node) Start(program string, args ...string) {
@@ -47,7 +47,7 @@ func (n *Node) StartFunc(program func(), args ...string) {
 }
 
 // Setenv sets an environment variable for the programs that the machine starts or restarts later. The simulation
-// controls TMPDIR, GOMAXPROCS, GODEBUG, GORACE and GOTRACEBACK, so these fail the test.
+// controls TMPDIR, GOMAXPROCS, GODEBUG, GORACE and GOTRACEBACK, so setting any of them fails the test.
 func (n *Node) Setenv(name, value string) {
 	n.c.t.Helper()
 	if name == "" || strings.ContainsAny(name, "=\x00") || strings.Contains(value, "\x00") {
@@ -124,7 +124,7 @@ func (n *Node) Signal(s syscall.Signal) {
 	n.do(control.Request{Action: control.Signal, Signal: int(s)})
 }
 
-// SetClock makes the wall clock of the machine wrong: it is ahead of the right time, or behind if by is negative.
+// SetClock offsets the machine's wall clock from the true time: ahead if by is positive, behind if it is negative.
 func (n *Node) SetClock(by time.Duration) {
 	n.c.t.Helper()
 	n.do(control.Request{Action: control.SetClock, By: by})

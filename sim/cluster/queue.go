@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Queue is a workload for servers that keep a queue of numbers, together or each its own. It is empty at first. See
-// CheckQueue.
+// Queue is a workload for servers that keep a queue of numbers, either one shared queue or one each. It is empty at
+// first. See CheckQueue.
 type Queue struct {
 	Servers []*Node
 	Enqueue func(ctx context.Context, server string, element int) error
@@ -78,8 +78,8 @@ func (w *workload) judgeQueue(dequeue call, atLeastOnce bool, givenUp int) int {
 	return len(missing)
 }
 
-// requireDelivery fails the test unless some dequeue has returned an element, or one does now. Otherwise failed
-// dequeues would explain the loss of every element.
+// requireDelivery fails the test unless some dequeue has returned an element, or a new dequeue does so now. Otherwise
+// failed dequeues would explain the loss of every element.
 func (w *workload) requireDelivery(enqueue, dequeue call) {
 	w.c.t.Helper()
 	delivered := func() bool {
@@ -159,7 +159,7 @@ func findWrongDelivery(h history, atLeastOnce bool) anomaly {
 	return anomaly{}
 }
 
-// checkQueue returns the gravest anomaly in the history of a queue that was drained.
+// checkQueue returns the most serious anomaly in the history of a queue that was drained.
 func checkQueue(h history, atLeastOnce bool) anomaly {
 	if found := findWrongDelivery(h, atLeastOnce); found.rule != "" {
 		return found

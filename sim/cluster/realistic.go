@@ -24,9 +24,9 @@ func (c *Cluster) UseRealisticNetwork() {
 	c.do(control.Request{Action: control.Realistic})
 }
 
-// BlackHole makes the present connections between a node and its peers drop everything for good, as when a firewall has
-// forgotten them. Neither side is notified, and new connections work. Without peers, it hits all connections of the
-// node, also those of the test. It needs UseRealisticNetwork.
+// BlackHole makes the current connections between a node and its peers drop all packets permanently, as when a firewall
+// has forgotten them. Neither side is notified, and new connections work. Without peers, it hits all connections of the
+// node, including its connections to the test. It needs UseRealisticNetwork.
 func (c *Cluster) BlackHole(n *Node, peers ...*Node) {
 	c.t.Helper()
 	n.do(control.Request{Action: control.BlackHole, Nodes: namesOf(peers)})
@@ -41,11 +41,11 @@ func (c *Cluster) SetAddresses(name string, nodes ...string) {
 }
 
 // Vanish is PowerOff for a machine that is replaced, as a pod is. Nothing responds at its address any more, and its
-// name resolves to a new one, at which Restart starts it with its disk. It needs UseRealisticNetwork.
+// name resolves to a new address, at which Restart starts it with its disk. It needs UseRealisticNetwork.
 func (n *Node) Vanish() { n.c.t.Helper(); n.do(control.Request{Action: control.Vanish}) }
 
-// SetLookups makes the machine's look-ups of other names than its own take some time, up to an hour, and then succeed
-// or fail with a temporary error. It needs UseRealisticNetwork.
+// SetLookups makes each DNS lookup of the machine take some time, up to an hour, and then succeed or fail with a
+// temporary error. Lookups of the machine's own name are not affected. It needs UseRealisticNetwork.
 func (n *Node) SetLookups(take time.Duration, fail bool) {
 	n.c.t.Helper()
 	action := control.SetLookups

@@ -21,9 +21,9 @@ func (c *Cluster) Redis(name string, args ...string) *Redis {
 	return c.startRedis(name, "", args)
 }
 
-// RedisReplica is Redis for a replica of another server. The replica gets the primary's arguments, followed by its
-// own. It has the data of the primary when this returns. A role that Sentinel gives to either lasts over a restart.
-// Replicas and Sentinels use the primary's --requirepass.
+// RedisReplica is like Redis, but starts a replica of another server. The replica gets the primary's arguments,
+// followed by its own. It has the data of the primary when this returns. A role that Sentinel gives to either server
+// survives a restart. Replicas and Sentinels use the primary's --requirepass.
 func (c *Cluster) RedisReplica(name string, primary *Redis, args ...string) *Redis {
 	c.t.Helper()
 	args = slices.Concat(c.requestOf(primary, "start "+name).Args, args)
@@ -74,7 +74,8 @@ func (r *Redis) Address() string { return net.JoinHostPort(r.name, strconv.Itoa(
 // URL returns "redis://NAME:6379".
 func (r *Redis) URL() string { return "redis://" + r.Address() }
 
-// requestOf returns the request that has started a server of this cluster. action is for the error if there is none.
+// requestOf returns the request that has started a server of this cluster. action names the caller's operation in the
+// error message if there is no such request.
 func (c *Cluster) requestOf(r *Redis, action string) control.Request {
 	c.t.Helper()
 	for _, started := range c.service.redis {
@@ -95,7 +96,7 @@ func (r *Redis) requireInfo(text string) error {
 	return err
 }
 
-// askRedis sends a command on a new connection, after the password that the arguments of the server have.
+// askRedis sends a command on a new connection. It first authenticates if serverArgs set a password.
 func askRedis(address string, serverArgs []string, command ...string) (reply []string, err error) {
 	err = withConn(address, func(conn net.Conn) error {
 		if password, ok := passwordOf(serverArgs); ok {
@@ -109,7 +110,7 @@ func askRedis(address string, serverArgs []string, command ...string) (reply []s
 	return reply, err
 }
 
-// passwordOf returns the password that the arguments of a server require. The last one counts.
+// passwordOf returns the password that the arguments of a server require. If they set several, the last counts.
 func passwordOf(args []string) (password string, ok bool) {
 	for i := 1; i < len(args); i++ {
 		if args[i-1] == "--requirepass" {

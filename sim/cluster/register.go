@@ -59,8 +59,8 @@ func (c *Cluster) CheckRegister(r Register) {
 	}})
 }
 
-// valueUse has two of the operations that have written or read one value of a register. The value was in the register
-// before the end of first, and after the beginning of last.
+// valueUse bounds when a register held one value, by two of the operations that wrote or read the value. The value was
+// in the register before the end of first, and after the beginning of last.
 type valueUse struct{ first, last *operation }
 
 func (u *valueUse) add(op *operation) {

@@ -31,7 +31,7 @@ type Sentinels struct {
 }
 
 // Sentinels adds a machine for each name and starts Redis Sentinel on it, on port 26379. They monitor the primary under
-// the name "mymaster", with a majority as their quorum. They take a server for down after 1 s, and their
+// the name "mymaster", with a majority as their quorum. They consider a server down after 1 s, and their
 // failover-timeout is 3 s. When this returns, they know each other and the replicas, so a failover can begin.
 func (c *Cluster) Sentinels(primary *Redis, names ...string) *Sentinels {
 	c.t.Helper()
@@ -105,8 +105,9 @@ func (s *Sentinels) Set(option, value string) {
 	}
 }
 
-// Primary waits until no failover is under way, and returns the primary: a majority of the Sentinels respond, all of
-// these name it and reach it, and it has that role. The test fails if that takes more than two minutes.
+// Primary waits until no failover is under way, and returns the primary. That requires that a majority of the Sentinels
+// respond, that all which respond name the same server and reach it, and that this server has the primary role. The
+// test fails if that takes more than two minutes.
 func (s *Sentinels) Primary() *Redis {
 	s.c.t.Helper()
 	var primary *Redis
@@ -149,7 +150,7 @@ func viewOf(n *Node) (sentinelView, error) {
 	return view, err
 }
 
-// agreedPrimary returns the primary of those Sentinels that have responded, out of a total.
+// agreedPrimary returns the primary on which the responding Sentinels agree. total is the number of all Sentinels.
 func agreedPrimary(views []sentinelView, total int) (string, error) {
 	if len(views) <= total/2 {
 		return "", fmt.Errorf("only %d of %d respond", len(views), total)

@@ -51,8 +51,8 @@ func (s *service) describe(sql dbstate.Server) dbstate.Service {
 	return described
 }
 
-// QuietPeriod sets for how long no table or key must change until SerialEquivalence and RetrySafety take them to be at
-// rest. The default is 12 s. Call it in the function that starts the service, with more than the longest interval of
+// QuietPeriod sets how long all tables and keys must stay unchanged before SerialEquivalence and RetrySafety compare
+// them. The default is 12 s. Call it in the function that starts the service, with more than the longest interval of
 // its background workers. Changes of times alone, such as heartbeats, do not count.
 func (c *Cluster) QuietPeriod(d time.Duration) {
 	c.t.Helper()

@@ -51,7 +51,7 @@ func (c *Cluster) CheckSet(s Set) {
 	})
 }
 
-// checkSet returns the gravest anomaly in the history of a set.
+// checkSet returns the most serious anomaly in the history of a set.
 func checkSet(h history, staleReads bool) anomaly {
 	if found := h.findUnexpected("read"); found.rule != "" {
 		return found

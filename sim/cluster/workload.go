@@ -29,7 +29,7 @@ const (
 	faultHeadStart = 30 * time.Millisecond
 )
 
-// The names under which a workload fails if its servers do not serve.
+// The names under which a workload fails if its servers do not serve requests.
 const (
 	respondsBeforeFaults = "a server responds before the faults"
 	respondsAfterFaults  = "a server responds after the faults"
@@ -37,7 +37,7 @@ const (
 	writesAfterFaults    = "a write succeeds after the faults"
 )
 
-// workload is the driver of the ready workloads. It runs their clients, and records what these see.
+// workload drives the built-in workloads, such as CheckRegister. It runs their clients, and records what they see.
 type workload struct {
 	faultPlan
 	c         *Cluster

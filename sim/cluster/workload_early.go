@@ -27,8 +27,8 @@ func checkSetRead(staleReads bool) readCheck {
 	}
 }
 
-// checkCounterRead returns the readCheck of a counter. It considers all earlier reads: an older read, plus an increment
-// that overlapped the newer reads, may give the highest lower bound.
+// checkCounterRead returns the readCheck of a counter. It considers all earlier reads: an early read, plus an increment
+// that overlapped the later reads, may give the highest lower bound.
 func checkCounterRead(staleReads bool) readCheck {
 	return func(h history, read operation) anomaly {
 		if found := findExcess(h.writes, read); found.rule != "" || staleReads {

@@ -31,7 +31,7 @@ func (w *workload) drawLength() time.Duration {
 	return reply.Delayed
 }
 
-// drawPause returns how long a client waits until its next request, which follows one of the next beats.
+// drawPause returns how long a client waits until its next request, which begins shortly after a tick of control.Beat.
 func (c client) drawPause() time.Duration {
 	if !endsEarly {
 		return rand.N(c.maxPause)

@@ -129,8 +129,8 @@ func (w *workload) reportOrWarn(found anomaly, summary string) {
 	}
 }
 
-// awaitServers repeats the requests that servers have not served since a moment, and returns the servers that stay
-// silent. Without EveryServer, it does not wait for kinds of requests that only a leader seems to serve.
+// awaitServers repeats the requests that servers have not served since a moment, and returns the servers that still do
+// not serve them. Without EveryServer, it does not wait for kinds of requests that only a leader seems to serve.
 func (w *workload) awaitServers(r recovery, since moment) []silence {
 	for end := time.Now().Add(w.patience()); ; time.Sleep(retryInterval) {
 		for _, s := range w.history.silentSince(since, namesOf(w.servers)) {
@@ -206,7 +206,7 @@ func isShared(all []operation) bool {
 	return false
 }
 
-// findDisagreement returns an anomaly if one of some successful reads has a value that another one lacks.
+// findDisagreement returns an anomaly if one of the successful reads has a value that another read lacks.
 func findDisagreement(reads []operation) anomaly {
 	for _, a := range reads {
 		for _, b := range reads {

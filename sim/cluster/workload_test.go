@@ -52,7 +52,7 @@ func script(text string) (h history) {
 type scripted struct {
 	script       string
 	strict, weak rule
-	text         string // of the first
+	text         string // the text of the anomaly that is found by default
 }
 
 func checkScripts(t *testing.T, check func(history, bool) anomaly, all []scripted) {
@@ -119,7 +119,7 @@ func TestAnomaliesOfQueues(t *testing.T) {
 	})
 }
 
-// server is a correct one, without concurrency.
+// server is a correct, sequential server.
 type server struct {
 	write func(number int)
 	read  func() []int

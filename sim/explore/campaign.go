@@ -41,22 +41,22 @@ type Campaign struct {
 	// Collect continues after a failure and finds one failure of every key. Without it, a scenario ends at its
 	// first failure.
 	Collect bool
-	// Variant, if set, tells apart failures with one key: those for which it returns different texts are collected as
-	// if their keys differed.
+	// Variant, if set, distinguishes failures with the same key: failures for which it returns different texts are
+	// collected as if their keys differed.
 	Variant func(*Failure) string
-	// TwinEvery runs every TwinEvery-th seed of a scenario twice, beginning with the first, and compares the
-	// traces. Zero means every 64th, and all of the first ones up to about 10,000 steps. A negative value means
+	// TwinEvery runs every TwinEvery-th seed of a scenario twice, beginning with the first, and compares the traces.
+	// Zero means every 64th seed, and also all of the first seeds up to about 10,000 steps. A negative value means
 	// none.
 	TwinEvery int
-	// Choose, if set, returns which of the open scenarios gets the next run, or -1 to end the campaign: some need more
-	// runs than others. Both are indexes in Scenarios. It is called by one goroutine at a time. Nil: the scenarios take
-	// turns.
+	// Choose, if set, returns which of the open scenarios gets the next run, or -1 to end the campaign. Use it if some
+	// scenarios need more runs than others. The argument and the result are indexes in Scenarios. It is called by one
+	// goroutine at a time. If it is nil, the scenarios take turns.
 	Choose func(open []int) int
 	// Each, if set, is called with every run when it ends, by one goroutine at a time.
 	Each func(Ran)
-	// NewFailure, if set, is called with the first failure of every key of a scenario while the campaign continues:
-	// a long one can then report and store what it has found. It follows the Each of that run, and is never called
-	// concurrently with Each. A Report may have another run with the same key.
+	// NewFailure, if set, is called with the first failure of every key of a scenario while the campaign continues, so
+	// that a long campaign can report and store what it has found. It is called after Each for that run, and never
+	// concurrently with Each. The final Report may have another run with the same key.
 	NewFailure func(scenario string, found Found)
 }
 
@@ -85,16 +85,16 @@ type Report struct {
 	Watermarks []Highest  // by name
 	Eventually []Eventual // conditions that must eventually become true, by name
 	Unknown    []string   // checks that could not decide, each once, by name
-	Unjudged   []Unjudged // the same, with the number of runs and a seed
+	Unjudged   []Unjudged // the checks of Unknown, with the number of runs and a seed
 	Found      []Found    // in the order of their seeds; one for each key
 	// Diverged describes a seed that had two different traces. If it is set, nothing else in the report can be
 	// trusted.
 	Diverged *Divergence
-	// Started counts all runs, also those that began before an earlier failure was known. The other four counters
+	// Started counts all runs, including runs that began before an earlier failure was known. The other four counters
 	// should add up to it. A run is Unrepeated if its repetition had another trace, and Undecided if it has
 	// Outcome.Unknown.
 	Started, Passed, Failed, Unrepeated, Undecided int
-	// Vacuous, Undone and Unreached list the entries of those fields of Outcome that every run has.
+	// Vacuous, Undone and Unreached list the entries that every run has in the Outcome fields of the same names.
 	Vacuous, Undone, Unreached []string
 	// Panics has up to 32 elements of Outcome.Panics, and Panicked counts the runs that have any.
 	Panics   []string

@@ -126,7 +126,7 @@ func TestCollectReportsTheRunWithTheFewestChoices(t *testing.T) {
 	}
 }
 
-func TestSeedsAreDealtEvenly(t *testing.T) {
+func TestSeedsAreDistributedEvenly(t *testing.T) {
 	var order []string
 	campaign(t, explore.Campaign{
 		Scenarios: []explore.Scenario{safe, {Name: "toys/other", Body: safe.Body}}, Seeds: 3, Parallel: 1,
@@ -167,7 +167,7 @@ func TestFailureEndsItsOwnScenarioOnly(t *testing.T) {
 	assert.Equal(t, 50, reports[1].Runs)
 }
 
-func TestTimeIsBoundedButEveryScenarioGetsItsLeast(t *testing.T) {
+func TestTimeIsBoundedButEveryScenarioGetsItsMinimumRuns(t *testing.T) {
 	need.FineClock(t)
 	reports := campaign(t, explore.Campaign{
 		Scenarios: []explore.Scenario{safe, {Name: "toys/other", Body: safe.Body}},
@@ -213,7 +213,7 @@ func TestRandomnessOutsideTheChooserIsFoundByARepetition(t *testing.T) {
 	assert.Contains(t, r.Diverged.Error(), "not deterministic: seed 0 of toys/salted")
 }
 
-func TestEarliestOfFailuresAtOnceCounts(t *testing.T) {
+func TestEarliestOfConcurrentFailuresCounts(t *testing.T) {
 	const atOnce = 4
 	var begun sync.WaitGroup
 	begun.Add(atOnce)

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Closest is the passing run that differs least from a failing one: by a single choice, and at the latest
-// possible event.
+// Closest is the passing run that differs least from a failing run: by a single choice, and at the latest possible
+// event.
 type Closest struct {
 	Without string // key of the choice that got the default answer instead
 	// Failing and Passing are the first events in which the two runs visibly differ: what happened, and what

@@ -21,8 +21,8 @@ func isSimulatedRace(f *Failure, config map[string]string) bool {
 }
 
 // replayRace is called with the result of the first replay of a simulated data race, and replays it again if needed.
-// The file may be of a release that has missed an earlier race of the same run, so the last tries use that release's
-// mode.
+// The file may come from a release whose detector missed an earlier race in the same run, so the last replays use that
+// release's race mode.
 func replayRace(f File, body Body, answer Answer) (_ Answer, err error) {
 	if answer.Verdict == Gone && !settings.DetectsDataRaces(answer.Outcome.config()) {
 		return Answer{}, fmt.Errorf("replay: %w", errNoDetector)

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Demands lists what the runs of a scenario must reach between them. If a situation never occurs, the absence
-// of failures says little about it.
+// Demands lists what the runs of a scenario must reach, taken together. If a situation never occurs, the absence of
+// failures says little about it.
 type Demands struct {
 	Sometimes []string // coverage states, named as in Count, that some run must reach
 	Faults    []string // kinds of faults, named as in Fault, that must take effect

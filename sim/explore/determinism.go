@@ -31,9 +31,9 @@ func (d *Divergence) Error() string {
 	return fmt.Sprintf("%s\nfirst difference, event %d:\n  %s\n  %s", s, d.Event, d.FirstEvent, d.SecondEvent)
 }
 
-// By default, a scenario runs its first seeds twice, for about repeatedSteps steps, and then every 64th. Code
-// that depends on the order of a map diverges only in some runs, and the check of a small program makes too few
-// runs for every 64th to show it.
+// By default, a scenario runs its first seeds twice, for about repeatedSteps steps, and then every 64th seed. Code that
+// depends on the order of a map diverges only in some runs, and the check of a small program has too few runs to show
+// that if only every 64th is repeated.
 const (
 	repeatedEvery = 64
 	repeatedSteps = 10_000

@@ -229,8 +229,8 @@ func (t *tally) add(ran Ran, diverged *Divergence, c *Campaign) (newFailure bool
 	return t.addFailure(ran, variant, c.Collect)
 }
 
-// addFailure stores the earliest run of each key and counts the others. If the campaign collects failures, a run with
-// fewer choices comes first: it is easier to reduce. It reports whether the key is new.
+// addFailure stores the earliest run of each key and counts the later runs. If the campaign collects failures, it
+// prefers a run with fewer choices, which is easier to shrink. It reports whether the key is new.
 func (t *tally) addFailure(ran Ran, variant string, collect bool) (isNew bool) {
 	at := slices.IndexFunc(t.failures, func(known failing) bool {
 		return known.Outcome.Failure.Key == ran.Outcome.Failure.Key && known.variant == variant

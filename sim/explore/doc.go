@@ -41,8 +41,8 @@
 // survives unrelated edits: "pick g1#0/ledger 17" is the 18th decision about the order of task ledger of node g1.
 //
 // Its "config" has the settings that the test has drawn, and the keys of package settings in internal/simlib/findings.
-// These include the model and the features of the simulated machine. A replay uses those of its file, so an upgrade
-// does not change the run.
+// These include the model and the features of the simulated machine. A replay uses the values in its file, so an
+// upgrade does not change the run.
 //
 //simvet:outside it runs Worlds, many at a time
 package explore

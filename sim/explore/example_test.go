@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A campaign finds the one face in a hundred that breaks a die, and the failure file reproduces it.
+// A die with a hundred faces fails if it shows 99. A campaign finds that failure, and the failure file reproduces it.
 func Example() {
 	die := func(chooser choice.Chooser, keep bool) explore.Outcome {
 		face := choice.NewStream(choice.Fault, "die").Ask(chooser, 100, nil)

@@ -119,7 +119,7 @@ func TestReductionLeavesOneOrderOfIndependentTasks(t *testing.T) {
 	}
 }
 
-func TestWhatWasNotTriedIsSaid(t *testing.T) {
+func TestAnIncompleteSearchIsReported(t *testing.T) {
 	scenario := world(t, "steppers", steppers([]int{8, 8}, func(string) {}))
 	done := exhaust(t, explore.Exhaustive{Scenario: scenario, Most: 6435})
 	assert.False(t, done.Complete)
@@ -179,7 +179,7 @@ func TestPlantedBugIsFoundAndReplaysByKey(t *testing.T) {
 	assert.Len(t, file.Choices, 1, "one step has to wait: nothing else is needed")
 }
 
-func TestBodyThatKeepsSomethingBetweenRunsIsFoundOut(t *testing.T) {
+func TestBodyThatKeepsStateBetweenRunsIsDetected(t *testing.T) {
 	runs := 0
 	scenario := world(t, "shrinking", func(w *sim.World) {
 		runs++

@@ -40,7 +40,7 @@ type File struct {
 	// Choices holds every choice that did not get the default answer 0, one line per stream, as "number=answer"
 	// words.
 	Choices Choices `json:"choices"`
-	// ShrunkFrom is the number of such choices before the failure was shrunk; 0 if it was not shrunk.
+	// ShrunkFrom is the number of non-default choices before the failure was shrunk; 0 if it was not shrunk.
 	ShrunkFrom int `json:"shrunk_from,omitempty"`
 	// Unverified is the number of choices that are not known to be necessary, because shrinking reached a
 	// limit. It has no meaning for a failure that was not shrunk.

@@ -77,7 +77,7 @@ func TestFileIsWrittenUnderTheNameOfItsScenario(t *testing.T) {
 	assert.Equal(t, sample(), back)
 }
 
-// A test that makes up programs of calls has scenarios as long as these.
+// A test that generates sequences of calls has scenario names as long as these.
 func TestLongScenariosHaveDifferentShortNames(t *testing.T) {
 	folder, names := t.TempDir(), map[string]bool{}
 	for _, last := range []string{"Len", "Add", "Add;Len"} {

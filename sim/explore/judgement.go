@@ -12,8 +12,8 @@ type Judged struct {
 	Judgement  Judgement
 	Model      porcupine.Model
 	Operations []trace.Operation // in the order called
-	// Checked is the input of the check: Operations without those that did not happen, and with ends for those
-	// whose effect was seen. Call is Called.Position of the operation.
+	// Checked is the input of the check. It is Operations without the operations that did not happen; an operation
+	// without a response ends at its observed effect. Call is Called.Position of the operation.
 	Checked []porcupine.Operation
 }
 
@@ -22,7 +22,7 @@ type Judgement uint8
 
 // The judgements. Undecided is never reported as one of the others.
 const (
-	Linearizable    Judgement = iota // some order of the operations explains every answer
+	Linearizable    Judgement = iota // some order of the operations explains every response
 	NotLinearizable                  // no order does
 	Undecided                        // the check ran out of time
 )

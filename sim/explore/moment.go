@@ -16,7 +16,7 @@ import (
 // continues with fresh seeds from there, and counts how many of these continuations fail in the same way. Where
 // that share jumps, something was decided. The zero value is suited to interactive use.
 type Moments struct {
-	Continuations int // from each step; zero: 20
+	Continuations int // the number of continuations from each step; zero: 20
 	Runs          int // maximum for the whole search; zero: 600
 	Parallel      int // number of concurrent runs; zero: one per core
 	// For is the real time after which no further step is tried; zero: no limit.
@@ -28,7 +28,7 @@ type Moment struct {
 	Step          uint64        // as in the trace
 	At            time.Duration // when it happened
 	Before, After int           // continuations that fail, from just before the step and from just after it
-	Of            int           // continuations from each of the two positions
+	Of            int           // the number of continuations tried for each of Before and After
 	// Steps is 0 for a single step. Otherwise the share rises over this number of steps, from the time Since on, and
 	// Before is from before the first of them.
 	Steps uint64

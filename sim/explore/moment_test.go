@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// armed is a run of 40 steps that each ask a question. One answer in twenty at step 10 arms it; then one answer
-// in two at step 30 makes it fail.
+// armed is a run of 40 steps that each ask a question. It fails if step 10 gets one particular answer in twenty, and
+// step 30 then gets one particular answer in two.
 func armed(chooser choice.Chooser, keep bool) explore.Outcome {
 	follower, _ := chooser.(choice.Follower)
 	recorder := trace.NewRecorder(0)
@@ -88,7 +88,7 @@ func TestMomentsAreNotSearchedBeyondTheirBound(t *testing.T) {
 	assert.Empty(t, explore.Moments{}.Decided(context.Background(), armed, file, outcome), "a second World")
 }
 
-func TestClosestPassingRunPartsLast(t *testing.T) {
+func TestClosestPassingRunDivergesLast(t *testing.T) {
 	file, _ := wentOff(t)
 	shrunk, err := explore.Shrinking{Runs: 100}.Shrink(context.Background(), armed, file)
 	require.NoError(t, err)
@@ -104,7 +104,7 @@ func TestClosestPassingRunPartsLast(t *testing.T) {
 	assert.Empty(t, closest.Passing, "nothing else happens there")
 }
 
-func TestClosestPassingRunPartsWhereAReaderSeesIt(t *testing.T) {
+func TestClosestPassingRunDivergesAtAVisibleEvent(t *testing.T) {
 	body := func(chooser choice.Chooser, _ bool) explore.Outcome {
 		answer := choice.NewStream(choice.Stall, "n1#0/a").Ask(chooser, 5, nil)
 		recorder, lane := trace.NewRecorder(trace.All), trace.NewLane("n1/a")

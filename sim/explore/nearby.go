@@ -83,14 +83,14 @@ type similarSchedule struct {
 	chooser func() choice.Chooser
 }
 
-// maxSingleChanges is the maximum number of recorded choices for which changes of single streams and choices are
-// tried first. A failure that was not shrunk has more choices, of which a single one makes little difference.
+// maxSingleChanges is the maximum number of recorded choices for which changes of single streams and choices are tried
+// first. A failure that was not shrunk has more choices, and changing a single choice then makes little difference.
 const maxSingleChanges = 64
 
-// similarSchedules yields schedules similar to the recorded one, the most similar first: with all choices, or those
-// of one stream, moved by some questions; with other values of the draws that do not fit the file; without one of the
-// choices; the original seed; and the recorded choices with other seeds for all others. Each is created on demand,
-// because it is as large as the failure.
+// similarSchedules yields schedules similar to the recorded one, the most similar first. It moves all choices, or the
+// choices of one stream, by a few questions; changes the draws that do not fit the file; leaves out one choice; runs
+// the original seed; and keeps the recorded choices while other seeds decide the rest. Each schedule is created on
+// demand, because it is as large as the failure.
 func similarSchedules(f File, unfit []draw) iter.Seq[similarSchedule] {
 	all := []iter.Seq[similarSchedule]{allShifted(f), redrawn(f, unfit), streamsShifted(f), withoutOne(f), reseeded(f)}
 	if len(f.Choices) > maxSingleChanges {

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// earlier returns armed with more additional questions before its first (fewer, if negative).
+// earlier returns the body armed, with a number of extra questions before its first question. A negative number removes
+// questions.
 func earlier(more int) explore.Body {
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
 		return armed(renumbered{chooser, more}, keep)
@@ -70,7 +71,7 @@ func TestWhatIsGoneIsLookedForNearbyWithinTheBound(t *testing.T) {
 	assert.Equal(t, runs-1, answer.Tried)
 }
 
-func TestFailureNearbyThatDoesNotHappenAgainIsNoAnswer(t *testing.T) {
+func TestNearbyFailureThatDoesNotRepeatIsNoVerdict(t *testing.T) {
 	file, _ := wentOff(t)
 	fickle := func(_ choice.Chooser, keep bool) (o explore.Outcome) {
 		if !keep {

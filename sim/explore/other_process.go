@@ -25,7 +25,8 @@ type RerunRequest struct {
 	Seeds    []uint64 `json:"seeds"`
 	Keep     bool     `json:"keep"` // also return the events
 	Answer   string   `json:"answer"`
-	// CryptoSeeds, if set, has a seed of crypto/rand for each run. The doctor's control runs use it.
+	// CryptoSeeds, if set, has a seed of crypto/rand for each run. The control runs that diagnose nondeterminism use
+	// it.
 	CryptoSeeds []uint64 `json:"crypto_seeds,omitempty"`
 }
 

@@ -12,7 +12,7 @@ import (
 type seededReader struct {
 	mu     sync.Mutex
 	random *rand.ChaCha8
-	stack  []uintptr // of the first read
+	stack  []uintptr // the stack of the first read
 }
 
 // runWithSeededCrypto calls run while crypto/rand follows a seed. It returns the stack of the first read, if any.

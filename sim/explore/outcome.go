@@ -6,18 +6,18 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Outcome is the result of one run. Trace, Choices and Judged are set only if the run was asked to keep its
-// trace, everything else always.
+// Outcome is the result of one run. Trace, Choices and Judged are set only if the run was asked to keep its trace. All
+// other fields are always set.
 type Outcome struct {
 	Failure *Failure      // nil: nothing failed
-	Hash    uint64        // of the trace: identifies the run, for one binary on one architecture
+	Hash    uint64        // the trace's hash: identifies the run, for one binary on one architecture
 	Steps   uint64        // scheduling decisions
 	Virtual time.Duration // duration of the run on its own clock
 	// NonDefault is the number of non-default choices, if the body knows it. Of several runs that fail in the same way,
 	// a campaign with Collect reports the one with the fewest.
 	NonDefault int
-	// Go is the release that has built the program, if the run took place in other processes. Such a run may differ
-	// with that release, the processor, and the settings whose names begin with "server ".
+	// Go is the Go release that has built the program, if the run took place in other processes. Such a run may depend
+	// on that release, on the CPU, and on the settings whose names begin with "server ".
 	Go string
 
 	Config   []Setting // the configuration that the run drew, in the order drawn
@@ -37,7 +37,7 @@ type Outcome struct {
 	Watermarks []Watermark // by name
 
 	Trace   []trace.Event  // includes log lines
-	Choices []trace.Choice // the non-default ones, as text, in the order asked
+	Choices []trace.Choice // the non-default choices, as text, in the order asked
 	Sites   []trace.Site   // where tasks waited and acted, in order; only if the trace was kept
 	Judged  []Judged       // in the order judged
 }
@@ -101,7 +101,7 @@ type Fault struct {
 	Biting   uint64 // the number of effective injections
 }
 
-// Eventual counts the runs in which a condition that must eventually become true did so, and those in which it
+// Eventual counts, for a condition that must eventually become true, the runs in which it did and the runs in which it
 // was not judged.
 type Eventual struct {
 	Name    string

@@ -21,11 +21,11 @@ type Answer struct {
 	// Nearby describes the schedule that failed, if the verdict is Nearby.
 	Nearby string
 	Tried  int // number of similar schedules that were tried
-	// Failed is the number of similar schedules that had another failure, or one that did not repeat. Undecided is the
-	// number with Outcome.Unknown. Other is the first failure among them, or nil if that did not repeat.
+	// Failed is the number of similar schedules that had another failure, or a failure that did not repeat. Undecided
+	// is the number with Outcome.Unknown. Other is the first failure among them, or nil if that did not repeat.
 	Failed, Undecided int
 	Other             *Found
-	// Platform has a sentence for each difference from the file in the processor, the release of Go, or a server.
+	// Platform has a sentence for each way in which the CPU, the Go release or a server differs from the file's.
 	Platform []string
 
 	unfit []draw // the replay's draws whose settings the file lacks, or has with other values
@@ -40,7 +40,7 @@ func (a Answer) Followed() bool {
 // Verdict says how a replay compares with the recorded run.
 type Verdict uint8
 
-// The verdicts. Only Gone means that the failure has not come again, and that its choices pass.
+// The verdicts. Only Gone means that the recorded choices pass and the failure has not recurred.
 const (
 	Identical    Verdict = iota // the same failure with the same trace
 	SameFailure                 // the same failure with another trace: the code has changed, the bug is still there

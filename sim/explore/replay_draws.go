@@ -24,7 +24,8 @@ type drawWatcher struct {
 	*choice.Replayer
 	file  File
 	draws []draw
-	// due is how many of the first draws the recorded run got far enough to make. It may have failed before the rest.
+	// due is the number of draws, from the first, that the recorded run certainly reached. It may have failed before it
+	// made the later draws.
 	due   int
 	began bool // The run has asked for more than its configuration.
 }

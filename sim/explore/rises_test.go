@@ -8,7 +8,7 @@ import (
 
 func TestRisesAreSingleStepsOrTheShortestRangeThatIsKnown(t *testing.T) {
 	for name, c := range map[string]struct {
-		failing []int // of 20, from after each step; -1: not known
+		failing []int // failing continuations out of 20, after each step; -1: not known
 		want    []Moment
 	}{
 		"always":    {[]int{20, 20, 20}, nil},

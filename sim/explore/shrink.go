@@ -20,7 +20,8 @@ type Shrinking struct {
 	// MinRuns is the number of runs that are made even after For has passed, within twelve times For, so that a busy
 	// machine shrinks a failure as far as an idle machine does.
 	MinRuns int
-	// CPU, if set, returns the CPU time used so far. MinRuns then extends For only until shrinking has used For of it.
+	// CPU, if set, returns the CPU time used so far. MinRuns then extends the time limit only until shrinking has used
+	// as much CPU time as For.
 	CPU func() time.Duration
 	// Now returns the time by which For is measured. Nil means the real time.
 	Now func() time.Time

@@ -41,7 +41,7 @@ func TestAFailureWithFaultsIsLookedForInRunsWithoutDelays(t *testing.T) {
 
 func TestAFailureThatNeedsManyFaultsIsReplacedByASmallerOne(t *testing.T) {
 	const many = 20
-	// The run fails if all episodes have one certain time, or if the first one alone has any of some others.
+	// The run fails if all episodes have one particular time, or if the first episode has any of several other times.
 	body := func(chooser choice.Chooser, _ bool) (o explore.Outcome) {
 		stream, times := choice.NewStream(choice.Fault, "nemesis/crash/when"), make([]int, many)
 		for i := range times {

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// tardy fails when the task of a job, named by a random number, has been late by tolerated in total, by waits
-// of which none is longer than most.
+// tardy fails when the delays of a job's task add up to tolerated. Delays longer than limit do not count. The job is
+// named by a random number.
 func tardy(tolerated, limit int) explore.Body {
 	return func(chooser choice.Chooser, _ bool) explore.Outcome {
 		job := choice.NewStream(choice.Seed, "g1#0").Ask(chooser, 100, nil)
@@ -51,7 +51,7 @@ func shrunkFrom(t *testing.T, tolerated int, body explore.Body) explore.Shrunk {
 	return shrunk
 }
 
-// The last moment at which a task can be late is none of those in the original run.
+// The last moment at which a task can be late is not among the delays of the original run.
 func TestShrinkingTriesWhetherOneLateTaskIsAll(t *testing.T) {
 	body := func(chooser choice.Chooser, keep bool) explore.Outcome {
 		o := tardy(4, 1)(chooser, keep)
@@ -104,7 +104,7 @@ func TestShrinkingHasOneLongWaitStandForSeveral(t *testing.T) {
 	assert.Equal(t, 6, late)
 }
 
-func TestShrinkingDoesWithoutRareBranchesThatOnlyShift(t *testing.T) {
+func TestShrinkingDropsRareBranchesThatOnlyShiftTiming(t *testing.T) {
 	body := func(chooser choice.Chooser, _ bool) explore.Outcome {
 		rare := choice.NewStream(choice.Config, "rare bank/short-queue").Ask(chooser, 2, nil)
 		stream, o := choice.NewStream(choice.Stall, "g1#0/push"), explore.Outcome{Hash: uint64(rare)}

@@ -80,7 +80,7 @@ func TestOnlyRandomIsKnownByName(t *testing.T) {
 	assert.EqualError(t, err, `unknown strategy "pct"; the only one is random, which is the default`)
 }
 
-func TestUnknownStrategyOfATwinIsAnError(t *testing.T) {
+func TestUnknownStrategyInARerunRequestIsAnError(t *testing.T) {
 	err := explore.RerunRequest{Strategy: "lucky"}.Serve(safe.Body)
 	assert.ErrorContains(t, err, `unknown strategy "lucky"`)
 }

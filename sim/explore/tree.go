@@ -25,7 +25,7 @@ type tree struct {
 type decision struct {
 	ready int
 	taken int
-	steps []step // of the ready tasks, in their order; only in a reduced search
+	steps []step // the next steps of the ready tasks, in their order; only in a reduced search
 }
 
 // step is the next step of a task.

@@ -11,11 +11,11 @@ import (
 // Unjudged describes a history whose check ran out of time: it neither held nor failed.
 type Unjudged struct {
 	Name string // name of the history, as in Outcome.Unknown
-	Runs int    // number of runs
-	Seed uint64 // of one of these runs
+	Runs int    // the number of runs in which the check ran out of time
+	Seed uint64 // the seed of one of these runs
 }
 
-// String describes it, without advice.
+// String describes the undecided check, without advice.
 func (u Unjudged) String() string {
 	return fmt.Sprintf("%q was not judged in time in %s, such as seed %d", u.Name, counted(u.Runs, "run"), u.Seed)
 }

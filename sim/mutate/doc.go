@@ -43,11 +43,11 @@
 // as for a survivor. Measuring many mutants takes a long time. The results are kept in the file named by
 // Config.Resume, and an interrupted run continues from there.
 //
-// A package's test binary is built by go test -c. Mutants that change only the bodies of functions share
-// one binary for each package that judges them, in which a variable of the environment, WINDTUNNEL_MUTANT, says which
-// one is active. The runner uses only the flags -sim.seed, -sim.seeds, -sim.strategy, -sim.out, -sim.shrink and
-// -sim.report of sim/simtest. The binaries run in an empty folder, so that failures kept with the package are not
-// replayed. Package mutants, below this one, is the command.
+// A package's test binary is built by go test -c. Mutants that change only the bodies of functions share one binary for
+// each package that judges them, in which an environment variable, WINDTUNNEL_MUTANT, says which mutant is active. The
+// runner uses only the flags -sim.seed, -sim.seeds, -sim.strategy, -sim.out, -sim.shrink and -sim.report of
+// sim/simtest. The binaries run in an empty folder, so that failures kept with the package are not replayed. Package
+// mutants, below this one, is the command.
 //
 // A caught mutant does not prove that the check would catch the same mistake in another form.
 //

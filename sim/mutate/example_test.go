@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 
-// A mutant says where a known bug was, how to put it back, and what must catch it.
+// A mutant says where a known bug was, how to reintroduce it, and what must catch it.
 func ExampleMutant_Apply() {
 	mutant, err := mutate.Parse([]byte(`id: drain-leaves-one
 what: one is left in the account

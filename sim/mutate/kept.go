@@ -19,10 +19,10 @@ type kept struct {
 	lines map[string]Score // by key
 }
 
-// A keptLine is the result of one mutant with one strategy, or of one that its test has caught.
+// A keptLine is the result of one mutant with one strategy, or of a mutant that its test has caught.
 type keptLine struct {
 	Mutant string `json:"mutant"`
-	Digest string `json:"digest"` // of the mutant's text
+	Digest string `json:"digest"` // the hash of the mutant's text
 	Test   string `json:"test,omitempty"`
 	Seed   uint64 `json:"seed,omitempty"`
 	Bases  int    `json:"bases,omitempty"`

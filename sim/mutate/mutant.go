@@ -20,16 +20,17 @@ type Mutant struct {
 	// Either a scenario and the key of its failure, or a test.
 	Scenario  string
 	Invariant string
-	Package   string // of the scenario's test, relative to the root ("./scenarios"); "" means Config.Package
-	Run       string // the scenario's test, with its subtests ("TestX/y"); "" means Config.Test/Scenario
-	Test      Test
+	// The package of the scenario's test, relative to the root ("./scenarios"); "" means Config.Package.
+	Package string
+	Run     string // the scenario's test, with its subtests ("TestX/y"); "" means Config.Test/Scenario
+	Test    Test
 	// HangIsCaught reports that the test can fail only by a timeout or by the death of its process.
 	HangIsCaught bool
 
 	Edits []Edit
 }
 
-// dataRace is the Invariant of a mutant that the race detector must catch, at whichever two lines.
+// dataRace is the Invariant of a mutant that the race detector must catch. A race between any two lines counts.
 const dataRace = "data race"
 
 func (m *Mutant) isCaughtBy(key string) bool {

@@ -126,7 +126,7 @@ func TestImportsFollowTheEditAndLinesStayWhereTheyAre(t *testing.T) {
 	require.Equal(t, "package p; import \"time\"\n\nimport _ \"fmt\"\n\nfunc f() { _ = time.Now }\n", fixed)
 }
 
-func TestAMutantThatIsNotWrittenWellIsRefused(t *testing.T) {
+func TestAMalformedMutantIsRefused(t *testing.T) {
 	const edit = "-- file --\na.go\n-- func --\nf\n-- old --\nx\n-- new --\ny\n"
 	const outside = "-- file --\n../a.go\n-- func --\nf\n-- old --\nx\n"
 	const byScenario, byTest = "scenario: s\ninvariant: i\n", "test: ./a B\n"

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// QuickBases is the number of base seeds of a quick run: the first of those from which a Record was made.
+// QuickBases is the number of base seeds of a quick run. They are the first of the seeds from which a Record was made.
 const QuickBases = 3
 
 // slowerFactor is the factor by which a median may exceed the recorded one.
@@ -105,8 +105,7 @@ func parseSchedules(text string) (int, error) {
 	return at, nil
 }
 
-// Stale returns one sentence about the mutants that are missing in the record, and one about those that no
-// longer exist.
+// Stale returns one sentence about the mutants that the record lacks, and one about recorded mutants that do not exist.
 func (record Record) Stale(mutants []Mutant) []string {
 	var unknown, gone []string
 	known := map[string]bool{}

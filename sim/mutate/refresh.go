@@ -120,8 +120,8 @@ func candidates(text string, old []lexeme) []candidate {
 	return found
 }
 
-// window returns the part of whole, as long as old, that shares the most tokens with it. Among equal ones, it
-// prefers the part with the most tokens at the same position.
+// window returns the part of whole, as long as old, that shares the most tokens with old. In a tie, it prefers the part
+// with the most tokens at the same position.
 func window(whole, old []lexeme) (start, end int, score float64) {
 	type key struct {
 		token token.Token

@@ -18,12 +18,13 @@ import (
 // Config locates the program of the mutants, and limits the effort.
 type Config struct {
 	Root    string // the folder of the program's go.mod; "" means the working directory
-	Package string // of the scenarios' test, relative to Root; "" means "./scenarios"
+	Package string // the package of the scenarios' test, relative to Root; "" means "./scenarios"
 	Test    string // the test whose subtests are the scenarios; "" means "TestScenarios"
 
-	Bases      int           // base seeds per mutant, at least 1; 0 means 20
-	Seed       uint64        // first base seed, which the others follow consecutively; 0 means 1
-	Strategies []string      // of sim/explore; "" or none: the scenarios' own; the first one determines the verdict
+	Bases int    // base seeds per mutant, at least 1; 0 means 20
+	Seed  uint64 // first base seed, which the others follow consecutively; 0 means 1
+	// Strategy names of sim/explore; "" or none: the scenarios' own; the first determines the verdict.
+	Strategies []string
 	Schedules  int           // maximum number of schedules per base seed, at least 1; 0 means 1,000
 	Timeout    time.Duration // for one process; 0 means 2 minutes
 	Shrink     time.Duration // maximum time for shrinking each failure; 0 means no shrinking
@@ -103,9 +104,9 @@ func (c Config) validate() error {
 	return nil
 }
 
-// Run judges the mutants, several concurrently, and returns their results in the order of the mutants. Those that
-// the same package judges share a binary, and the untouched program is built once per package. The error reports a
-// failure of the runner itself, or why ctx ended; what is wrong with a mutant is in its result.
+// Run judges the mutants, several concurrently, and returns their results in the order of the mutants. Mutants that the
+// same package judges share a binary, and the untouched program is built once per package. The error reports a failure
+// of the runner itself, or why ctx ended; what is wrong with a mutant is in its result.
 func Run(ctx context.Context, config Config, mutants []Mutant) ([]Result, error) {
 	config = config.withDefaults()
 	if err := config.validate(); err != nil {

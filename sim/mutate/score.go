@@ -8,7 +8,7 @@ import (
 
 // A Score describes how soon one strategy finds a mutant.
 type Score struct {
-	Strategy  string `json:"strategy"`  // of sim/explore; "" means the scenario's own
+	Strategy  string `json:"strategy"`  // a strategy of sim/explore; "" means the scenario's own
 	Schedules int    `json:"schedules"` // maximum for each base seed
 	// KilledAt holds, for every base seed, the number of the first schedule in which the named invariant
 	// failed, counted from 1; 0 if it never did.
@@ -67,8 +67,8 @@ func compareSchedules(a, b int) int {
 	return a - b
 }
 
-// minToGiveUp is the number of first base seeds that must find nothing before a strategy is abandoned for a
-// mutant. Of 20, it could then no longer catch the 19 that are required.
+// minToGiveUp is the number of first base seeds that must find nothing before a strategy is abandoned for a mutant.
+// After that many misses, the strategy cannot reach the required 19 of 20 seeds.
 const minToGiveUp = 4
 
 // shouldAbandon reports whether the strategy should be abandoned.

@@ -55,7 +55,7 @@ func scored() []Result {
 	}
 }
 
-func TestThePageIsAsItIsKept(t *testing.T) {
+func TestScorePageMatchesItsGoldenFile(t *testing.T) {
 	var page strings.Builder
 	require.NoError(t, WriteScore(&page, scored(), "mutants -score SCORE.md"))
 	golden := filepath.Join("testdata", "SCORE.md")
@@ -64,7 +64,7 @@ func TestThePageIsAsItIsKept(t *testing.T) {
 	require.Equal(t, string(want), page.String())
 }
 
-func TestAPageReadsBackAsWhatItWasWrittenOf(t *testing.T) {
+func TestScorePageReadsBackAsItsResults(t *testing.T) {
 	check := func(t require.TestingT, results []Result) {
 		var page strings.Builder
 		require.NoError(t, WriteScore(&page, results, "c"))
@@ -82,7 +82,7 @@ func TestAPageReadsBackAsWhatItWasWrittenOf(t *testing.T) {
 	})
 }
 
-func TestAPageThatIsNoneIsRefused(t *testing.T) {
+func TestMalformedScorePageIsRefused(t *testing.T) {
 	head := "| mutant | verdict | random | " + firstColumn + " | invariant (scenario) |\n" +
 		"|---|---|---|---|---|\n"
 	for page, want := range map[string]string{
@@ -141,7 +141,8 @@ func TestWhatIsKeptIsNotMeasuredAgain(t *testing.T) {
 	first, err := Run(t.Context(), config, mutants)
 	require.NoError(t, err)
 
-	// Half a line, as a killed run leaves it, is ignored; and there is nothing to build from.
+	// A partial line, as a killed run leaves it, is ignored. The program's source is missing, so nothing can be
+	// measured again.
 	file, err := os.OpenFile(kept, os.O_APPEND|os.O_WRONLY, 0)
 	require.NoError(t, err)
 	_, err = file.WriteString(`{"mutant":"caught","dig`)

@@ -14,7 +14,7 @@ import (
 )
 
 // Building takes longer than judging, so mutants that the same package judges share a binary. It has the body of each
-// changed function once for each mutant that changes it, and a variable of the environment says which one is active:
+// changed function once for each mutant that changes it, and an environment variable says which mutant is active:
 //
 //	func (q *queue) push(x int) {
 //		if mutant3 { q.last = x } else { q.all = append(q.all, x) }

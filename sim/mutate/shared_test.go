@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Bodies that change are there once for each mutant, and everything keeps its position.
+// The shared build has a copy of a changed function body for each mutant, and all code keeps its source position.
 func TestMutantsThatChangeBodiesShareABuild(t *testing.T) {
 	root := t.TempDir()
 	source := `package a

@@ -9,7 +9,7 @@ import (
 // A lexeme is a Go token with its position in the text.
 type lexeme struct {
 	token token.Token
-	text  string // of names and literals
+	text  string // set for names and literals
 	start int
 	end   int
 }

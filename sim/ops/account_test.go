@@ -43,9 +43,10 @@ func TestEveryEndOfARunIsCounted(t *testing.T) {
 		}
 	}
 	for name, way := range map[string]struct {
-		overlap int32 // 1: also in a sequential run
+		// The number of overlapping calls that triggers the function; with 1, sequential runs trigger it too.
+		overlap int32
 		end     func()
-		aside   account.Reason // none: the run fails
+		aside   account.Reason // why the run is set aside; none: the run fails
 	}{
 		"signal":            {2, kill, ""},
 		"exit":              {2, func() { syscall.Exit(0) }, ""},
@@ -81,7 +82,7 @@ func TestEveryEndOfARunIsCounted(t *testing.T) {
 	}
 }
 
-func TestACheckWithADoubtIsNoPass(t *testing.T) {
+func TestACheckWithAnInconclusiveRunDoesNotPass(t *testing.T) {
 	var inner *testing.T
 	t.Run("check", func(t *testing.T) {
 		inner = t

@@ -18,8 +18,8 @@ var (
 	timeType     = reflect.TypeFor[time.Time]()
 )
 
-// parameters returns the types of the arguments that calls of an operation have. A variadic parameter has one argument,
-// or none if it is for options, which are functions or interfaces as a rule.
+// parameters returns the types of the arguments that calls of an operation have. A variadic parameter gets one
+// argument, or none if it takes options, which are usually functions or interfaces.
 func (c *checker) parameters(o Operation) []reflect.Type {
 	types := slices.Collect(o.function.Type().Ins())
 	if !o.function.Type().IsVariadic() {

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// Otherwise the race detector reports a race of this package as a finding.
+// If a late call shared memory with later calls, the race detector would report a race in this package as a finding.
 func TestACallThatReturnsLateSharesNothingWithLaterCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		items := make(chan *int)

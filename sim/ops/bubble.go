@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// bubbleEnd says how a bubble ended.
+// bubbleEnd says how a testing/synctest bubble ended.
 type bubbleEnd int
 
 const (
@@ -28,7 +28,7 @@ const (
 const (
 	firstLook  = 20 * time.Millisecond // real time until the first check of why a bubble has not ended
 	nextLook   = 5 * time.Millisecond
-	maxRunning = 2 * time.Second // of real time, for one run
+	maxRunning = 2 * time.Second // real time, for one run
 )
 
 // inBubble runs f with virtual time, as testing/synctest does, and returns the number of goroutines that are left.
@@ -108,8 +108,9 @@ func allStacks() string {
 	}
 }
 
-// inCollector matches a goroutine outside all bubbles that may belong to one. The runtime takes a goroutine out of its
-// bubble while it starts or assists a garbage collection, and it may have the lock for which the others wait.
+// inCollector matches a goroutine that is outside all bubbles but may belong to one. The runtime takes a goroutine out
+// of its bubble while it starts or assists a garbage collection, and that goroutine may hold the lock for which the
+// bubble's goroutines wait.
 var inCollector = regexp.MustCompile(`^goroutine \d+ \[(runnable|semacquire|GC assist)|/sim/ops\.\(\*caller\)`)
 
 func examineStacks(stacks string) bubbleEnd {
@@ -127,7 +128,7 @@ func examineStacks(stacks string) bubbleEnd {
 		own := strings.Contains(g.Stack, "testing.tRunner(") || strings.Contains(g.Stack, "testing/synctest.")
 		switch state := g.State; {
 		case !hasPrefix(state, "sync.", "synctest", "chan ", "select", "sleep", "coroutine"):
-			return endless // The goroutine continues without the help of another.
+			return endless // The goroutine continues without the help of another goroutine.
 		case !own && hasPrefix(state, "sleep", "select", "chan receive", "sync.Cond.Wait"):
 			end = undecided // the goroutine may be waiting for virtual time, or for a timer's callback
 		}

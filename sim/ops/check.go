@@ -49,13 +49,14 @@ func First(operation any) Operation {
 }
 
 // Last is an operation, such as Close, that is called at most once. The goroutine that calls it makes no further call;
-// others may. When it has returned, the type must not have goroutines any more.
+// other goroutines may. When it has returned, the value under test must have no goroutines left.
 func Last(operation any) Operation {
 	return with(operation, func(o *Operation) { o.once, o.last = true, true })
 }
 
-// Finally is a Last operation that also ends each program which has no other call of one. Use it if the goroutines of a
-// value poll until it is closed: under `windtunnel test`, they would slow down all later runs of their process.
+// Finally is a Last operation that is also called at the end of each program that calls no Last operation. Use it if
+// the goroutines of a value poll until it is closed: under `windtunnel test`, they would slow down all later runs of
+// their process.
 func Finally(operation any) Operation {
 	return with(Last(operation), func(o *Operation) { o.always = true })
 }
@@ -65,7 +66,7 @@ func End(operation any) Operation {
 	return with(operation, func(o *Operation) { o.once, o.last, o.end = true, true, true })
 }
 
-// Returns is an operation that must always return, also if a sequential order leaves it waiting.
+// Returns is an operation that must always return, even if it also blocks in some sequential order.
 func Returns(operation any) Operation {
 	return with(operation, func(o *Operation) { o.returns = true })
 }
@@ -75,8 +76,8 @@ func Named(name string, operation any) Operation {
 	return with(operation, func(o *Operation) { o.name = name })
 }
 
-// Arg makes the arguments of type T. The choice is a small number: 0 is the simplest argument. The function value is
-// called for each argument, possibly by several goroutines at a time.
+// Arg sets the function that makes arguments of type T. The choice is a small number: 0 is the simplest argument. The
+// function value is called for each argument, possibly by several goroutines at a time.
 func Arg[T any](value func(choice int) T) Setting {
 	return func(c *checker) {
 		c.values[reflect.TypeFor[T]()] = func(choice int) reflect.Value {
@@ -134,11 +135,11 @@ type checker struct {
 
 const defaultPatience = 20 * time.Second
 
-// Check fails the test if concurrent calls of the operations do what they do in no sequential order. The function
-// construct takes no argument and returns a fresh value of the type. An operation is a function, as a rule a method
-// expression such as (*Pool).Close, or an Operation; Settings may stand among them.
+// Check fails the test if concurrent calls of the operations behave in a way that no sequential order of the calls
+// explains. The function construct takes no argument and returns a fresh value of the type. An operation is a function,
+// usually a method expression such as (*Pool).Close, or an Operation; Settings may be mixed in among the operations.
 //
-// The test also fails if no run could be judged. If a run has not ended or has no result, and no other one is a
+// The test also fails if no run could be judged. If a run has not ended or has no result, and no other run is a
 // finding, the test is marked as skipped when it ends.
 //
 // Call Check once in a test: the test's name is part of the command that repeats a program.
@@ -251,8 +252,9 @@ func (c *checker) validateArguments() error {
 	return nil
 }
 
-// isSubject reports whether a parameter of an operation gets the value under test. A context or an error is generated
-// even if that value is one, unless the operation has no other parameter for the value.
+// isSubject reports whether a parameter of an operation gets the value under test. A parameter of type context or error
+// gets a generated argument even if the value under test has that type, unless the operation has no other parameter for
+// the value.
 func (c *checker) isSubject(o Operation, t reflect.Type) bool {
 	if !c.fits(t) {
 		return false

@@ -19,7 +19,7 @@ import (
 
 // The child process must fail its test. After a success, a TestMain that checks for leaks would spend many seconds on
 // the goroutines that all the runs have left.
-func TestProcessThatPlaysProgramsEndsAsFailed(t *testing.T) {
+func TestChildProcessThatRunsProgramsEndsAsFailed(t *testing.T) {
 	const variable = "OPS_TEST_FAILED"
 	if failed := os.Getenv(variable); failed != "" { // a process that Check has started
 		t.Cleanup(func() {
@@ -34,7 +34,7 @@ func TestProcessThatPlaysProgramsEndsAsFailed(t *testing.T) {
 	require.FileExists(t, os.Getenv(variable))
 }
 
-// maxSearches is how often a search is repeated: on a busy machine, one plays few programs.
+// maxSearches is how often a search is repeated: on a busy machine, a single search runs few programs.
 const maxSearches = 30
 
 // find returns what Check would report. The bugs in these tests show whenever calls overlap, so each simpler program
@@ -115,7 +115,8 @@ func TestLeakIsFound(t *testing.T) {
 	require.Contains(t, text, " more goroutines are left than after any sequential order\n")
 }
 
-// Virtual time does not pass while a goroutine waits for a lock, so one that sleeps with the lock keeps it for ever.
+// Virtual time does not pass while a goroutine waits for a lock, so a goroutine that sleeps while it holds the lock
+// never wakes.
 func TestSleepWithALockIsNoDeadlock(t *testing.T) {
 	need.Long(t)
 	var mu sync.Mutex
@@ -173,7 +174,7 @@ func (s *signalled) Get() int {
 	return s.n
 }
 
-// A call that waits is woken by a later one, and takes effect after that: others may overtake it.
+// A call that waits is woken by a later call, and takes effect after that, so other calls may overtake it.
 func TestCallsThatWaitAreComparedWithCare(t *testing.T) {
 	c := newChecker(t, func() *signalled { return &signalled{c: sync.NewCond(&sync.Mutex{})} },
 		[]any{(*signalled).Put, (*signalled).Get})
@@ -204,8 +205,8 @@ func TestACallThatPanicsWithALockIsOneFinding(t *testing.T) {
 	require.Equal(t, program.Panics, s.judge(outcome{results: results, times: make([][2]int64, 3)}))
 }
 
-// A type with goroutines of its own may answer late, so that only its state in the end is compared. Its calls must then
-// have the results of an order that real time allows.
+// A type with goroutines of its own may respond late, so only its final state is compared. Its calls must then have the
+// results of an order that real time allows.
 func TestStatesAreComparedOnlyAfterAPossibleOrder(t *testing.T) {
 	c := newChecker(t, func() *correct { return &correct{} }, []any{(*correct).Add, (*correct).Put})
 	require.NoError(t, c.validate("", 0))
@@ -227,7 +228,7 @@ func TestStatesAreComparedOnlyAfterAPossibleOrder(t *testing.T) {
 	require.Empty(t, s.judge(found), "Put began after Add had returned")
 }
 
-// pooled keeps its channels for all values, as types do that use a sync.Pool.
+// pooled shares its channels among all its values, as types that use a sync.Pool do.
 type pooled struct{ closed atomic.Bool }
 
 var (
@@ -257,7 +258,7 @@ func (p *pooled) Close() {
 }
 
 // Goroutines from before the test have no virtual time.
-func TestTypesWithEarlierGoroutinesArePlayedInRealTime(t *testing.T) {
+func TestTypesWithEarlierGoroutinesRunInRealTime(t *testing.T) {
 	need.Long(t)
 	serving.Do(func() { go serve() })
 	found, _ := find(t, func() *pooled { return &pooled{} }, (*pooled).Request, (*pooled).Close)
@@ -265,7 +266,7 @@ func TestTypesWithEarlierGoroutinesArePlayedInRealTime(t *testing.T) {
 
 	c := newChecker(t, func() *pooled { return &pooled{} }, []any{(*pooled).Request})
 	require.NoError(t, c.validate("", 0))
-	for range maxSearches { // on a busy machine, virtual time may pass before the other goroutine has answered
+	for range maxSearches { // on a busy machine, virtual time may pass before the other goroutine has responded
 		_, total, err := c.search(t.Context())
 		require.NoError(t, err)
 		if strings.Contains(total.String(), "for panics and data races only") {
@@ -275,7 +276,7 @@ func TestTypesWithEarlierGoroutinesArePlayedInRealTime(t *testing.T) {
 	t.Error("no search has played the type in real time")
 }
 
-// bucket gets a token each second. Wait takes one, and returns when it is there.
+// bucket gets a token each second. Wait reserves a token, and returns when that token is due.
 type bucket struct {
 	mu    sync.Mutex
 	start time.Time
@@ -335,7 +336,7 @@ func (c *counter) Serve() {
 
 func (c *counter) Served() int { return c.served }
 
-// Many calls that take time are over earlier when they are made concurrently.
+// Calls that take time finish earlier when they are made concurrently.
 func TestStatesThatDependOnTimeAreNotCompared(t *testing.T) {
 	buckets := newChecker(t, func() *bucket { return &bucket{start: time.Now()} },
 		[]any{(*bucket).Wait, (*bucket).Available})
@@ -345,7 +346,7 @@ func TestStatesThatDependOnTimeAreNotCompared(t *testing.T) {
 		[]any{(*counter).Serve, (*counter).Served})
 	for text, c := range map[string]*checker{
 		"25@Wait;after:Available": buckets,
-		"25@Serve;after:Served":   counters, // the last calls return after the patience
+		"25@Serve;after:Served":   counters, // the last calls return after the time limit of Patience
 		"8@Touch;after:Expired":   sessions,
 	} {
 		require.NoError(t, c.validate("", 0))
@@ -396,7 +397,7 @@ func TestCallsThatAlwaysPanicAreNamed(t *testing.T) {
 	require.Empty(t, done.Misuse, "calls of one program may be in the wrong order")
 }
 
-// As in the tests that windtunnel ops writes for a constructor that returns an error.
+// The tests that windtunnel ops writes end in this way if a constructor returns an error.
 func TestConstructorsMayEndTheTest(t *testing.T) {
 	c := newChecker(t, func() *correct { t.Fatal("no such file"); return nil }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))
@@ -423,7 +424,7 @@ func TestARepeatedProgramThatPassesEndsInTime(t *testing.T) {
 	require.Positive(t, done.Runs)
 }
 
-// Between the first calls of a concurrent run no time passes, unlike in the first sequential ones.
+// No time passes between the setup calls of a concurrent run, unlike in the first sequential runs.
 func TestCallsThatHangWithoutConcurrencyAreNoFinding(t *testing.T) {
 	c := newChecker(t, func() *bucket { return &bucket{start: time.Now()} }, []any{(*bucket).Take, (*bucket).Available})
 	require.NoError(t, c.validate("", 0))
@@ -432,7 +433,7 @@ func TestCallsThatHangWithoutConcurrencyAreNoFinding(t *testing.T) {
 	require.Equal(t, 20, done.Runs)
 }
 
-// warming has one thing to take once a goroutine has made it.
+// warming has a single resource, which can be taken once a background goroutine has created it.
 type warming struct {
 	mu                  sync.Mutex
 	making, made, taken bool
@@ -454,14 +455,14 @@ func (w *warming) Take() bool {
 	return ok
 }
 
-// Destroy destroys what is taken. There will be no other.
+// Destroy destroys the resource that was taken. No other resource is ever created.
 func (w *warming) Destroy() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.made, w.taken = w.made && !w.taken, false
 }
 
-// Close waits until nothing is taken, which is for ever if nobody destroys it.
+// Close waits until the resource is not taken, which is forever if nobody destroys it.
 func (w *warming) Close() {
 	w.mu.Lock()
 	taken := w.taken
@@ -471,7 +472,7 @@ func (w *warming) Close() {
 	}
 }
 
-// What an earlier call has set in motion may not have ended when the next one begins, also in a sequential order.
+// The background work of a call may still run when the next call begins, even in a sequential order.
 func TestCallsThatHangAfterUnfinishedWorkAreNoFinding(t *testing.T) {
 	c := newChecker(t, func() *warming { return &warming{} },
 		[]any{(*warming).Take, (*warming).Destroy, Last((*warming).Close)})

@@ -18,22 +18,23 @@
 //	a result  the calls return what they return in no sequential order that real time allows
 //	a race    the race detector reports one, with go test -race
 //
-// Programs in which a sequential order panics are left out: their calls may not follow each other. If all do, the test
-// fails. Results are compared only if the type has no goroutines of its own, and if no argument is a function or ends
-// after some time, because such calls take effect more than once, or later. What differs between two equal sequential
-// runs, such as a random token, is not compared. Time is virtual, so that a long timeout costs nothing.
+// Programs in which a sequential order panics are left out: their calls may not follow each other. If all programs are
+// left out, the test fails. Results are compared only if the type has no goroutines of its own, and if no argument is a
+// function or ends after some time, because such calls take effect more than once, or later. What differs between two
+// equal sequential runs, such as a random token, is not compared. Time is virtual, so that a long timeout costs
+// nothing.
 //
 // Arguments are made by type: numbers, strings, functions, channels, contexts that end. Values that an operation
 // returns and no argument can be made of, such as a *Resource, are passed on to later calls; each belongs to one
 // goroutine.
 //
-// Under go test the programs run for about a second on all cores, in a process of their own, as chance has it. The
-// report has a command that repeats a program.
+// Under go test the programs run for about a second on all cores, in a child process, under Go's ordinary scheduler.
+// The report has a command that repeats a program.
 //
 //	Check                        the test
 //	Once, First, Last, End       when an operation may be called
 //	Finally                      what ends every program
-//	Returns, Named               what it promises, how it is called in reports
+//	Returns, Named               that it must return, its name in reports
 //	Arg                          arguments of a type
 //	Beside                       which operations programs aim at
 //	Patience, AnyResult, MayLeak what is accepted

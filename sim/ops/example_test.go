@@ -29,7 +29,7 @@ func (s *Stock) Take() bool {
 	return true
 }
 
-// t stands for the parameter of a test function. An Example has none, so TestStock runs this one.
+// t stands for the parameter of a test function. An Example has no such parameter, so TestStock runs the Example.
 var t *testing.T
 
 func TestStock(test *testing.T) {

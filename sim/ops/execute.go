@@ -15,11 +15,12 @@ import (
 // outcome is what a program did in one run.
 type outcome struct {
 	run     *run
-	results []result // of its calls, in the order of Program.Calls
+	results []result // the results of the program's calls, in the order of Program.Calls
 	end     bubbleEnd
-	left    int  // goroutines that are alive in the end, without those of calls that never return
+	left    int  // goroutines that are alive at the end, except the goroutines of calls that never return
 	active  bool // the type started goroutines
-	// times are when calls began and ended, as numbers of a common order. They are all 0 with the race detector.
+	// times has when each call began and ended, on a logical clock that all goroutines share. All are 0 with the race
+	// detector.
 	times   [][2]int64
 	longest time.Duration // virtual time that a call took
 	waited  bool          // a call did not return before a later one was made
@@ -52,7 +53,7 @@ type run struct {
 	blocked      []int // the calls that have not returned within Patience in a sequential order
 	knownBlocked []int // like blocked, from an earlier run of the same order
 
-	waited     bool   // a call did not return for as long as the patience lasts
+	waited     bool   // a call did not return within Patience
 	early      bool   // like waited, for a call that is made before the goroutines start
 	concurrent bool   // goroutines may be delayed
 	own        uint64 // goroutines that the run has started to make calls
@@ -264,7 +265,7 @@ func (r *run) await(caller *caller, i int) {
 	}
 }
 
-// concurrent runs the program as it is.
+// concurrent runs the program with its goroutines running concurrently.
 func (c *checker) concurrent(p program.Program) outcome {
 	c.runs.Started++
 	r := c.newRun(p)
@@ -325,12 +326,12 @@ func startTogether(ready *atomic.Int32, n int) {
 }
 
 const (
-	restPart     = 10 // the type counts as at rest after patience/restPart of virtual time
+	restPart     = 10 // the value counts as idle after patience/restPart of virtual time
 	realPatience = 20 * time.Millisecond
 	realRest     = 2 * time.Millisecond
 )
 
-// restTime is the time between calls after which the type is at rest.
+// restTime is the time between calls after which the value under test counts as idle.
 func (c *checker) restTime() time.Duration {
 	if c.realTime {
 		return realRest

@@ -11,7 +11,7 @@ import (
 
 const uncomparedRemedy = "add an ops.End operation that returns what matters as a number or a string"
 
-// noteUncompared adds the gaps of a run that has passed although its results were compared only in part.
+// noteUncompared records what was not checked in a run that has passed although its results were compared only in part.
 func (s *specification) noteUncompared(run outcome) {
 	c := s.c
 	if c.anyResult || c.realTime {
@@ -83,7 +83,8 @@ func isClipped(v reflect.Value, depth int) (clipped bool) {
 	return clipped
 }
 
-// calledOperations has the names of the operations in concurrent runs, and of those that have returned in any.
+// calledOperations has the names of the operations that concurrent runs have called, and of the operations that have
+// returned in any of these runs.
 type calledOperations struct {
 	Planned, Returned []string
 	worked, panicked  []string // the operations that have returned, or panicked, in a sequential run

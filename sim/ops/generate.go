@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	maxBefore      = 3   // calls before the goroutines start, besides those of First operations
+	maxBefore      = 3   // calls before the goroutines start, besides the calls of First operations
 	maxConcurrent  = 6   // concurrent calls; the number of sequential orders grows fast with this limit
 	maxOfGoroutine = 3   // calls of one goroutine
 	maxAfter       = 2   // calls after the goroutines have returned
@@ -26,7 +26,7 @@ type generator struct {
 	pairs     [][2]string
 	use       []Operation // the subset of the operations that this program uses
 	used      map[string]bool
-	rarity    int  // how much rarer than usual crowds and repeated calls are
+	rarity    int  // how much rarer than usual repeated calls and crowds (many goroutines with one call) are
 	hasOneKey bool // calls agree in their first argument, so that they meet at one entry of the value
 }
 
@@ -55,7 +55,8 @@ func (c *checker) generate(seed, number uint64) program.Program {
 	return p
 }
 
-// random generates a program with at most limit concurrent calls, or with a crowd. It lacks its last calls.
+// random generates a program with at most limit concurrent calls, or with a crowd. The method after adds the final
+// calls.
 func (g *generator) random(limit int) (p program.Program) {
 	p.Before = g.before()
 	total := 0

@@ -22,8 +22,9 @@ func thisGoroutine() program.Goroutine {
 // census has the goroutines that are alive.
 type census struct {
 	all []program.Goroutine // the caller first
-	// offset is the ID of a goroutine minus the number of those that have started before it. It is constant only in a
-	// seeded process, which has one processor and one bubble. In others, each run has a bubble of its own.
+	// offset is the ID of a goroutine minus the number of goroutines that have started before it. It is constant only
+	// in a process under the seeded scheduler, which has GOMAXPROCS=1 and one bubble. In other processes, each run has
+	// a bubble of its own.
 	offset   int
 	isSeeded bool
 }
@@ -167,7 +168,7 @@ func (s *specification) mayWaitForTurn() bool {
 		slices.ContainsFunc(s.runs, func(r sequentialRun) bool { return !r.waited && r.longest > limit })
 }
 
-// returnsLater lets a run that has ended go on, and reports whether all its calls then return.
+// returnsLater lets a run that has ended continue, and reports whether all its calls then return.
 func (r *run) returnsLater() bool {
 	for i, waits := 0, 0; i < len(r.calls); {
 		if callState(atomic.LoadUint32(&r.calls[i].state)) != running {

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// A goroutine that is just ending may count or not.
+// A goroutine that is just ending may or may not be counted.
 func TestGoroutinesAreComparedOneByOneBeforeTheyAreALeak(t *testing.T) {
 	c := newChecker(t, func() *starter { return &starter{} }, []any{(*starter).Start, Last((*starter).Close)})
 	require.NoError(t, c.validate("", 0))

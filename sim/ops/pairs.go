@@ -19,7 +19,7 @@ func Beside(name string, others ...string) Setting {
 	}
 }
 
-// concurrentOperation returns the index of the first operation with a name that may run beside others, or -1.
+// concurrentOperation returns the index of the first operation that has the name and may be called concurrently, or -1.
 func (c *checker) concurrentOperation(name string) int {
 	return slices.IndexFunc(c.operations, func(o Operation) bool { return o.name == name && !o.first && !o.end })
 }
@@ -39,7 +39,8 @@ func (c *checker) validatePairs() error {
 	return nil
 }
 
-// aimed generates a program whose concurrent calls are a pair of Beside. It lacks its last calls.
+// aimed generates a program whose concurrent calls are one of the pairs passed to Beside. The method after adds the
+// final calls.
 func (g *generator) aimed() (p program.Program) {
 	pair := g.pairs[g.rand.IntN(1+g.rand.IntN(len(g.pairs)))]
 	// Shuffle the pair, because without a delay the first goroutine always runs first.

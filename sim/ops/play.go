@@ -62,14 +62,15 @@ func (p progress) describeRuns() string {
 const (
 	// maxGoroutines is the number of goroutines, left behind by earlier runs, at which a process ends.
 	maxGoroutines = 20000
-	// maxSeededGoroutines is the same under the seeded scheduler, where they share the clock of all later runs.
+	// maxSeededGoroutines is the same limit under the seeded scheduler, where leftover goroutines share the clock of
+	// all later runs.
 	maxSeededGoroutines = 300
 	// minMisused is the number of programs that must all panic in a sequential order before the test is reported as
 	// misusing the type. Fewer programs may all have an invalid order of calls by chance.
 	minMisused = 20
 )
 
-// play plays programs until the first finding. It reports the progress to the process that has started this one.
+// play runs programs until the first finding. It reports the progress to the parent process.
 func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	out := reporter(w)
 	var done progress
@@ -144,7 +145,7 @@ func (c *checker) next(w program.Work, number int) (program.Program, bool) {
 	return p, true
 }
 
-// firstRuns is the number of concurrent runs that come before the sequential ones, if a program is repeated.
+// firstRuns is the number of concurrent runs that come before the sequential runs, if a program is repeated.
 const firstRuns = 10
 
 // minRuns is the number of concurrent runs that a program has even if its time is over: on a busy machine, the

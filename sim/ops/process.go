@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// played is what a process has done.
+// played is the result of a child process that has run programs.
 type played struct {
 	progress
 	found  *program.Finding
@@ -31,7 +31,7 @@ const (
 	maxOutput = 16 << 20
 )
 
-// start plays work in a process of its own: a crash ends only that one.
+// start runs work in a child process, so that a crash ends only the child.
 func (c *checker) start(parent context.Context, w program.Work) (played, error) {
 	w.Test = c.t.Name()
 	ctx, cancel := context.WithTimeout(parent, startTime+2*w.For+maxRunning)
@@ -74,7 +74,7 @@ func (p played) killed() played {
 	return played{progress: p.progress}
 }
 
-// testArguments returns the flags that run one test, and those that the user has given to the tests.
+// testArguments returns the flags that run one test, and the flags that the user has given to the tests.
 func testArguments(test string) []string {
 	var pattern []string
 	for part := range strings.SplitSeq(test, "/") {

@@ -46,7 +46,7 @@ func (c *checker) describeAll(p program.Program, results []result) string {
 	return b.String()
 }
 
-// describeCalls writes a line with calls, and removes their results from those that are left.
+// describeCalls writes a line with calls, and removes their results from the remaining results.
 func (c *checker) describeCalls(b *strings.Builder, who string, calls []program.Call, results *[]result) {
 	if len(calls) == 0 {
 		return
@@ -63,7 +63,8 @@ func (c *checker) describeCalls(b *strings.Builder, who string, calls []program.
 	fmt.Fprintf(b, "%s: %s\n", who, strings.Join(texts, "; "))
 }
 
-// describeCrowd writes what the goroutines of a crowd did, as numbers.
+// describeCrowd writes, as counts, what the goroutines of a crowd did. A crowd is many goroutines that make the same
+// call.
 func (c *checker) describeCrowd(b *strings.Builder, p program.Program, results []result) {
 	fmt.Fprintf(b, "%d goroutines: %s each", len(p.Beside), c.callText(p.Beside[0][0]))
 	separator := ":"

@@ -52,7 +52,7 @@ func clip(text string, limit int) string {
 }
 
 // resultText returns a value as text that is the same in every run: it contains no address and no time. depth is the
-// number of structs within each other that are shown.
+// number of levels of nested structs that are shown.
 func resultText(v reflect.Value, depth int) string {
 	t := v.Type()
 	switch {

@@ -23,7 +23,7 @@ func TestGoroutinesHaveTheNamesOfTheirRoles(t *testing.T) {
 			frames := runtime.CallersFrames(pc[:runtime.Callers(1, pc)])
 			function := ""
 			for frame, more := frames.Next(); more; frame, more = frames.Next() {
-				function = frame.Function // the last one but runtime.goexit
+				function = frame.Function // the last frame before runtime.goexit
 			}
 			running <- function
 		})
@@ -34,7 +34,7 @@ func TestGoroutinesHaveTheNamesOfTheirRoles(t *testing.T) {
 	require.Empty(t, program.RoleIn("example.com/a.work"))
 }
 
-// Like the commands before 78240dc7, go test builds no runtime that keeps records.
+// Plain go test builds a runtime that keeps no records, as early versions of the windtunnel command did.
 func TestACommandWithoutRecordsIsRefused(t *testing.T) {
 	_, _, err := (&checker{t: t}).searchSeeded(program.Work{Seeded: true})
 	require.ErrorContains(t, err, "older than the library")

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
-// The seeded scheduler of `windtunnel test` delays goroutines at their synchronisation operations. Those of this
-// package are not part of what is tested.
+// The seeded scheduler of `windtunnel test` delays goroutines at their synchronisation operations. This package's own
+// operations are exempt, because they are not part of what is tested.
 
 func exemptThisGoroutine()  { records.Exempt(true) }
 func includeThisGoroutine() { records.Exempt(false) }

@@ -20,7 +20,7 @@ import (
 const (
 	nativeTime      = time.Second
 	shortNativeTime = 200 * time.Millisecond // with -short
-	nativeRuns      = 200                    // of each program
+	nativeRuns      = 200                    // runs of each program
 	minPrograms     = 10                     // tried before a test fails for lack of runs
 	replayTime      = 2 * time.Second        // for a program that the user repeats
 )
@@ -36,8 +36,8 @@ var defaultReduction = reduction{
 	total: 10 * time.Second, minTry: 20 * time.Millisecond, maxTry: 300 * time.Millisecond, minRounds: 8,
 }
 
-// search plays programs as they run on this machine, and returns the simplest one that is a finding. A process that
-// was started to play programs ends the test here.
+// search runs programs under this machine's own scheduler, and returns the simplest program that is a finding. In a
+// child process that was started to run programs, search ends the test.
 func (c *checker) search(ctx context.Context) (*program.Finding, progress, error) {
 	w, assigned := program.AssignedWork()
 	c.seeded = w.Seeded
@@ -109,8 +109,8 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 // Stacks name package synctest, too, whatever the cause of a crash.
 var outsideBubble = regexp.MustCompile(`(panics?|fatal error): .*synctest`)
 
-// needsRealTime reports whether programs failed, or could not be played, because goroutines, channels or timers from
-// before the test do not take part in virtual time.
+// needsRealTime reports whether programs failed, or could not run, because goroutines, channels or timers from before
+// the test do not take part in virtual time.
 func needsRealTime(found *program.Finding, total progress, misuse string) bool {
 	if found != nil {
 		return outsideBubble.MatchString(found.Text)
@@ -118,8 +118,8 @@ func needsRealTime(found *program.Finding, total progress, misuse string) bool {
 	return total.Undecided > total.Programs/4 || total.Runs == 0 && outsideBubble.MatchString(misuse)
 }
 
-// searchFor starts processes until there is a finding or the time is over. If there was no concurrent run, misuse is
-// how a sequential one has crashed.
+// searchFor starts processes until there is a finding or the time is over. If there was no concurrent run, misuse says
+// how a sequential run has crashed.
 func (c *checker) searchFor(ctx context.Context, w program.Work) (
 	found *program.Finding, total progress, misuse string, err error,
 ) {
@@ -151,7 +151,7 @@ func (c *checker) searchFor(ctx context.Context, w program.Work) (
 	return nil, total, misuse, nil
 }
 
-// searchSeeded plays programs under the seeded scheduler of `windtunnel test`, which has started this process.
+// searchSeeded runs programs under the seeded scheduler of `windtunnel test`, which has started this process.
 func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, error) {
 	if err := handshake.Announce(); err != nil {
 		return nil, progress{}, err
@@ -161,7 +161,7 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 	switch {
 	case err != nil:
 		return nil, progress{}, err
-	case w.Test != "" && w.Test != c.t.Name(): // the programs are those of another test
+	case w.Test != "" && w.Test != c.t.Name(): // the programs belong to another test
 		return nil, progress{}, nil
 	case w.Programs != nil:
 	case named:
@@ -202,7 +202,7 @@ func (c *checker) programInPattern() (text string, ok bool, err error) {
 	return text, true, nil
 }
 
-// validateProgram checks that a program can be played.
+// validateProgram checks that a program can be run.
 func (c *checker) validateProgram(text string) error {
 	p, err := program.Parse(text)
 	if err != nil {

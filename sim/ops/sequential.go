@@ -22,8 +22,8 @@ const (
 	longRest
 )
 
-// sequential runs the program's calls one after the other. order lists the goroutines whose next call it is. If a call
-// does not return, it is left waiting, and the next one of another goroutine follows.
+// sequential runs the program's calls one after the other. order lists, for each call in turn, the goroutine that makes
+// it. If a call does not return, it is left waiting, and the next call of another goroutine follows.
 func (c *checker) sequential(p program.Program, order []int, mode sequentialMode) outcome {
 	return c.newRun(p).inOrder(order, mode)
 }
@@ -106,7 +106,7 @@ func (s *sequence) shareOut() {
 	}
 }
 
-// round makes the calls of an order, and returns the rest: those of goroutines whose earlier call has not returned.
+// round makes the calls of an order. It skips and returns the calls of goroutines whose earlier call has not returned.
 func (s *sequence) round(order []int, mode sequentialMode) (later []int) {
 	for _, g := range order {
 		l := s.lanes[g]

@@ -23,7 +23,7 @@ const (
 	surveyRaceRuns   = 2  // like surveyRuns, with the race detector, which needs no exact schedule
 	surveyConcurrent = 4  // concurrent calls of a program; they have at most 12 sequential orders
 	surveyRarity     = 3  // see generator.rarity
-	maxWarmUp        = 6  // calls
+	maxWarmUp        = 6  // the most calls that warmUp generates
 )
 
 // isGenerated reports whether --types has written the test. Such a test uses the relocated copy of this package that
@@ -75,8 +75,8 @@ func (c *checker) beginSurvey(w program.Work) program.Work {
 	return w
 }
 
-// isSurveyOver reports whether a new process would be the better place for the next run: this one has had a data race,
-// or its earlier runs have left goroutines that poll.
+// isSurveyOver reports whether the next run should move to a new process: this process has had a data race, or its
+// earlier runs have left goroutines that poll.
 func (c *checker) isSurveyOver() bool {
 	return c.survey != nil && (hasRaced() || c.runs.Passed > 0 && records.Steps() > program.SurveySteps)
 }
@@ -123,7 +123,7 @@ func (g *generator) prepare(p program.Program, s *survey) program.Program {
 	return p
 }
 
-// warmUp generates calls of any operations. It prefers those with many parameters, which tend to store something.
+// warmUp generates calls of any operations. It prefers operations with many parameters, which tend to store something.
 func (g *generator) warmUp() (calls []program.Call) {
 	for range 1 + g.rand.IntN(maxWarmUp) {
 		o, other := g.all[g.rand.IntN(len(g.all))], g.all[g.rand.IntN(len(g.all))]
@@ -144,7 +144,7 @@ func (g *generator) warmUp() (calls []program.Call) {
 	return calls
 }
 
-// producerFor generates a call that returns the receiver of another one, such as Acquire for Release.
+// producerFor generates a call that returns the receiver of another call, such as Acquire for Release.
 func (g *generator) producerFor(call program.Call) (_ program.Call, ok bool) {
 	consumer := g.c.operation(call.Operation)
 	for _, t := range g.c.parameters(consumer) {

@@ -61,7 +61,7 @@ func TestOtherResultsBesideThoseThatVaryAreCompared(t *testing.T) {
 	require.Contains(t, found.Text, "Logins() = 1\n")
 }
 
-func TestACheckThatPlaysNothingFails(t *testing.T) {
+func TestACheckThatRunsNoProgramFails(t *testing.T) {
 	c := newChecker(t, newSessions, nil)
 	require.Contains(t, c.failure(nil, progress{Programs: 7}, nil), "ops.Check: no program was run: each waits")
 	done := progress{Programs: 7, Runs: 2, runs: account.OfAside(account.Inconclusive, 1)}

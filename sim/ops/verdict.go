@@ -17,7 +17,7 @@ type specification struct {
 	left   int // the largest number of goroutines after a sequential run
 
 	anyOrder     bool // results depend on more than the order of the calls
-	waits        bool // a call may wait for a later one, and takes effect some time after that
+	waits        bool // a call may wait for a later call, and takes effect some time after that
 	extended     bool // more runs have been made to explain a result
 	withoutDelay bool // the orders have been run with less time between the calls, too
 	// varies has the calls whose results differ between equal sequential runs, once findVarying has run: they
@@ -48,7 +48,7 @@ func (c *checker) specify(p program.Program) (s *specification, ok bool) {
 	return s, true
 }
 
-// tryOrder adds the run of one sequential order. It reports false if specify is then not ok.
+// tryOrder adds the run of one sequential order. It returns false if the run makes the program useless; see specify.
 func (s *specification) tryOrder(order []int) bool {
 	c := s.c
 	o := c.sequential(s.p, order, atRest)
@@ -230,7 +230,7 @@ func (s *specification) explainsBeginning(o outcome) bool {
 	})
 }
 
-// equal compares the results of the first len(a) calls. Of a result that varies, only the state counts.
+// equal compares the results of the first len(a) calls. If a result varies between runs, only its state is compared.
 func (s *specification) equal(a, b []result) bool {
 	for i := range a {
 		if a[i] != b[i] && (a[i].State != b[i].State || s.varies == nil || !s.varies[i]) {

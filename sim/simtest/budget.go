@@ -66,7 +66,8 @@ func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 	return s.reports()
 }
 
-// shareRuns returns the Seeds and the Choose of a campaign whose scenarios take turns, each until it has had its runs.
+// shareRuns returns the values of Campaign.Seeds and Campaign.Choose with which scenarios take turns, each until it has
+// had its runs.
 func shareRuns(members []*member, atLeast int) (most int, choose func(open []int) int) {
 	limits := make([]int, len(members))
 	for i, m := range members {

@@ -22,9 +22,9 @@ func Check(t *testing.T, body func(r *check.Run)) {
 	CheckWith(t, Options{}, body)
 }
 
-// CheckWith is like Check, with options. It returns the report of the campaign, and logs it: the states
-// reached, the faults injected and those that took effect, and the rare branches taken. The report is
-// incomplete after a failure or a replay, and in a process that reruns seeds for another one.
+// CheckWith is like Check, with options. It returns the report of the campaign, and logs it: the states reached, the
+// faults that were injected and that took effect, and the rare branches taken. The report is incomplete after a failure
+// or a replay, and in a child process that reruns seeds for its parent.
 func CheckWith(t *testing.T, o Options, body func(r *check.Run)) explore.Report {
 	t.Helper()
 	whole := !o.withDefaults(t).narrowed()
@@ -51,7 +51,7 @@ type suite struct {
 
 	number    int            // how many checks the test has made before this one
 	isStopped bool           // a failure has stopped the search, because of -failfast
-	shrunk    map[string]int // numbers of failures, by key
+	shrunk    map[string]int // the number of shrunk failures, by key
 }
 
 // member is a scenario of a suite, with what is known about it so far.

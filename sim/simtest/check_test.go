@@ -22,7 +22,7 @@ func TestCheckPassesWhenEveryScheduleHolds(t *testing.T) {
 	assert.NotZero(t, report.Virtual)
 }
 
-func TestBudgetGivesEveryScenarioItsLeast(t *testing.T) {
+func TestBudgetGivesEveryScenarioItsMinimumRuns(t *testing.T) {
 	need.FineClock(t)
 	hold := func(r *check.Run) { race(r, true) }
 	scenarios := []simtest.Scenario{

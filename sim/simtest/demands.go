@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A scenario's demands are checked again after each round of additional schedules. Most are met after a few, so the
-// first rounds are short; the later ones keep more cores busy.
+// A scenario's demands are checked again after each round of additional schedules. Most demands are met after a few
+// schedules, so the first rounds are short; the later rounds keep more cores busy.
 const (
 	shortRound  = 4
 	shortRounds = 16
@@ -31,8 +31,8 @@ func furtherRound(round, twinEvery int) (seeds, twins int) {
 	return shortRound, twinEvery
 }
 
-// requireDemands runs additional schedules of scenarios with unmet demands, and fails those whose demands are still
-// unmet. A slow or busy machine runs fewer schedules in the same time, and the verdict must not depend on the
+// requireDemands runs additional schedules of scenarios with unmet demands, and fails the scenarios whose demands are
+// still unmet. A slow or busy machine runs fewer schedules in the same time, and the verdict must not depend on the
 // machine. Scenarios that failed are excluded: they ended before they could reach everything.
 func (s *suite) requireDemands(t *testing.T) {
 	t.Helper()
@@ -65,9 +65,9 @@ const unreachedAdvice = "; a run ends with its workloads: make one last longer, 
 // for unmet demands.
 const firstRareRound = 1 << 20
 
-// requireRare runs additional schedules until every rare branch was taken, and fails the calling test if one is
-// still missing. It begins with the scenarios that come to such a branch, and then tries all. It does nothing if a
-// scenario failed, because that ended the search too early.
+// requireRare runs additional schedules until every rare branch was taken, and fails the calling test if one is still
+// missing. It begins with the scenarios that reach a branch that was not taken, and then tries all scenarios. It does
+// nothing if a scenario failed, because that ended the search too early.
 func (s *suite) requireRare(t *testing.T) {
 	t.Helper()
 	untaken := func() []string {

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// diagnose runs the doctor on the base seed.
+// diagnose implements -sim.doctor: it explains why the base seed has different traces in different runs.
 func (s *suite) diagnose(t *testing.T, m *member) {
 	t.Helper()
 	diagnosis, err := doctor.Diagnose(t.Context(), doctor.Case{

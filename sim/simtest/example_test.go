@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// t stands for the parameter of a test function. An Example has none, so TestExample runs this one.
+// t stands for the parameter of a test function. An Example has no such parameter, so TestExample runs the Example.
 var t *testing.T
 
 func TestExample(test *testing.T) {

@@ -30,7 +30,8 @@ func goTest(t *testing.T, folder, enabled string, args ...string) (output string
 // module returns a folder with a go.mod, which is the root of relative paths in flags.
 func module(t *testing.T) string {
 	t.Helper()
-	folder, err := filepath.EvalSymlinks(t.TempDir()) // as a process in it names it; on macOS, /var is a link
+	// The path that a process in the folder sees; on macOS, /var is a link.
+	folder, err := filepath.EvalSymlinks(t.TempDir())
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "go.mod"), []byte("module example\n"), 0o644))
 	return folder
@@ -148,7 +149,7 @@ func TestKeptFileThatCannotBeReadIsAnError(t *testing.T) {
 	assert.Contains(t, output, "x.json: scenario is missing")
 }
 
-func TestReportHasALineACheck(t *testing.T) {
+func TestReportHasOneLinePerCheck(t *testing.T) {
 	folder := module(t)
 	args := []string{"-test.run=^TestFixtureRace$", "-sim.report=lines", "-sim.seed=7", "-sim.seeds=5"}
 	_, _ = goTest(t, folder, "race,fixed", args...)

@@ -87,7 +87,7 @@ func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text str
 	causes := s.pipeline.Finish(ctx, m.Body, r)
 	c := causes[len(causes)-1]
 	for _, cause := range causes {
-		if cause.Reported { // The others are known, or come from concurrent runs that the report does not count.
+		if cause.Reported { // The other causes are known, or come from concurrent runs that the report does not count.
 			c = cause
 		}
 	}

@@ -11,12 +11,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// FuzzCheck runs body on the schedules that the fuzzer of go test -fuzz generates, which follows the coverage of the
-// code. The first eight bytes of an input are a seed, and every further four replace some of its choices. With one byte
-// per choice, the fuzzer would waste its effort on choices that do not matter.
+// FuzzCheck runs body on the schedules that the coverage-guided fuzzer of go test -fuzz generates. The first eight
+// bytes of an input are a seed, and every further four bytes replace some of the seed's choices. With one byte per
+// choice, the fuzzer would waste its effort on choices that do not matter.
 //
-// A failure is shrunk and written to a failure file, like one of Check. Without -fuzz, the files in testdata/failures
-// are replayed.
+// A failure is shrunk and written to a failure file, as in Check. Without -fuzz, the files in testdata/failures are
+// replayed.
 func FuzzCheck(f *testing.F, body func(r *check.Run)) {
 	f.Helper()
 	z := newFuzzer(f, []Scenario{{Name: f.Name(), Body: body}})
@@ -38,7 +38,8 @@ func FuzzScenarios(f *testing.F, scenarios []Scenario) {
 	f.Fuzz(func(t *testing.T, scenario uint, data []byte) { z.run(t, int(scenario%uint(len(scenarios))), data) })
 }
 
-// seededScenarios returns how many of the scenarios get a first input. Without -fuzz, other tests cover the rest.
+// seededScenarios returns how many of the scenarios get an input in the seed corpus. Without -fuzz, other tests cover
+// the remaining scenarios.
 func seededScenarios(scenarios []Scenario) int {
 	if fuzzing() {
 		return len(scenarios)

@@ -21,7 +21,7 @@ func (f *finding) collectGaps(body explore.Body) explore.Body {
 	}
 }
 
-// alwaysPanicsText is followed by the name of an option.
+// alwaysPanicsText is the start of an error message. The name of an option completes it.
 const alwaysPanicsText = "nothing was checked: every run has ended during a panic; if your code recovers it, set "
 
 func (f finding) alwaysPanics() bool { return f.report.Panicked > 0 && f.account().IsVacuous() }

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestWhatAllRunsLeaveOpenIsNamed(t *testing.T) {
+func TestWhatNoRunHasCheckedIsNamed(t *testing.T) {
 	nap := func(env core.Env) { _ = env.Sleep(context.Background(), time.Minute) }
 	for want, prepare := range map[string]func(*check.Run, *sim.World){
 		`^$`: func(_ *check.Run, w *sim.World) {

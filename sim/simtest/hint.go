@@ -26,7 +26,8 @@ func hints(test string, symptom vet.Symptom) string {
 	return b.String()
 }
 
-// hintsFor returns the hints for a failure, which has none unless a native goroutine or deadline has caused it.
+// hintsFor returns the hints for a failure. There are none unless a native goroutine or deadline has caused the
+// failure.
 func hintsFor(t testing.TB, key string) string {
 	switch {
 	case strings.HasPrefix(key, sim.KeyNoTask):

@@ -25,8 +25,8 @@ func (f finding) leaks() []string {
 }
 
 // describeLeak describes the goroutines that the runs of a scenario left behind. It is empty if there are none. The
-// goroutines of a run carry the name of its scenario as a profiler label, and goroutines that they start
-// inherit it, so no others are included.
+// goroutines of a run carry the name of its scenario as a profiler label, and goroutines that they start inherit it, so
+// unrelated goroutines are not included.
 //
 // Goroutines that are about to end have one second to do so.
 func describeLeak(scenario string) string {

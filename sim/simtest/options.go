@@ -26,9 +26,9 @@ type Options struct {
 	Parallel int
 	// Strategy is how choices are made. It must be "random" or empty, which means the same.
 	Strategy string
-	// TwinEvery runs every TwinEvery-th seed twice in this process, beginning with the first. Zero means every
-	// 64th, and all of the first ones up to about 10,000 steps, which covers all runs of a small program. A
-	// negative value means never.
+	// TwinEvery runs every TwinEvery-th seed twice in this process, beginning with the first, to check determinism.
+	// Zero means every 64th seed, and also all of the first seeds up to about 10,000 steps, which covers all runs of a
+	// small program. A negative value means never.
 	TwinEvery int
 	// Elsewhere is the number of first seeds that also run in another process, with other settings of the
 	// garbage collector and the number of cores. Zero means none. It costs an additional start of the test
@@ -44,8 +44,8 @@ type Options struct {
 
 	// Sometimes lists states that some run must reach (check.Run.Reached), otherwise the check fails.
 	Sometimes []string
-	// Faults lists kinds of fault that must take effect in some run: a fault that is injected without effect
-	// proves as little as one that never occurs.
+	// Faults lists kinds of fault that must take effect in some run: a fault that is injected without effect tests
+	// nothing.
 	Faults []sim.FaultKind
 	// Rare lists points of the program (core.Env.Rare) at which some run must take the rare branch, otherwise
 	// the check fails. In a Budget, this applies to all scenarios together.

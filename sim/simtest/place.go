@@ -19,7 +19,8 @@ func replayCommand(test, file string) string {
 // root.
 func seedCommand(test string, found explore.Found) string {
 	command := testCommand(test)
-	if found.File.Strategy != explore.Random.Name { // Its seed alone does not give the run, as in an exhaustive search.
+	// The seed alone does not reproduce the run, as in an exhaustive search.
+	if found.File.Strategy != explore.Random.Name {
 		return command
 	}
 	return command + fmt.Sprintf(" -sim.seed=%d -sim.seeds=1", found.Seed)

@@ -35,7 +35,7 @@ func (s *suite) beginCheck(t *testing.T) (shouldRun bool) {
 	return !isProbe
 }
 
-// serveProbe does not return.
+// serveProbe runs the probe that the parent process has requested. It does not return.
 func (s *suite) serveProbe(t *testing.T, request probe.Request) {
 	request.Serve(t, func(scenario string) func(*check.Run) { return s.named(scenario).play })
 }

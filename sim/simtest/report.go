@@ -17,7 +17,7 @@ type reportLine struct {
 	BaseSeed uint64 `json:"base_seed"`
 	Runs     int    `json:"runs"`
 	FailedAt int    `json:"failed_at"` // index of the failing run, from 1; a kept failure counts as run 1; 0: none
-	Key      string `json:"key"`       // of the failure; empty if there is none
+	Key      string `json:"key"`       // the key of the failure; empty if there is none
 
 	Account   account.Account `json:"account,omitzero"`
 	Shrinking reportShrinking `json:"shrinking,omitzero"` // missing if no failure was shrunk

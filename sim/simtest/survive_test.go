@@ -118,7 +118,7 @@ func TestFailureSurvivesAnEditElsewhere(t *testing.T) {
 	assert.Equal(t, explore.Nearby, replayed(t, file, edits{waits: 2, noise: true}).Verdict)
 }
 
-func TestReplayPartsLoudlyAfterAnEditThatMatters(t *testing.T) {
+func TestReplayReportsItsDivergenceAfterARelevantEdit(t *testing.T) {
 	file, _ := recorded(t)
 	fixed := replayed(t, file, edits{fixes: true})
 	assert.Equal(t, explore.Gone, fixed.Verdict)

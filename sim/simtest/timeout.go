@@ -11,8 +11,8 @@ import (
 // errTimeout is the cause of the end of a searchContext.
 var errTimeout = errors.New("go test -timeout ends the process soon")
 
-// searchContext returns a context that ends before the time of go test -timeout is over, when the process panics. A
-// tenth of the time that is left, and at most a minute, remains for reports.
+// searchContext returns a context that ends before go test -timeout expires and the process panics. It leaves a tenth
+// of the remaining time, and at most a minute, for reports.
 func searchContext(t testing.TB) (context.Context, context.CancelFunc) {
 	var deadline time.Time
 	if test, ok := t.(*testing.T); ok { // A fuzz target does not know its deadline.

@@ -34,7 +34,7 @@ func serve(t *testing.T, request explore.RerunRequest, scenario explore.Scenario
 	os.Exit(0)
 }
 
-// compareProcesses compares the first seeds of a scenario with those in another process.
+// compareProcesses runs the first seeds of a scenario in another process too, and compares the traces.
 func (s *suite) compareProcesses(t *testing.T, m *member) []string {
 	t.Helper()
 	seeds := make([]uint64, s.options.Elsewhere)
@@ -62,7 +62,7 @@ const maxElsewhere = time.Minute
 func (s *suite) confirmElsewhere(t *testing.T, m *member) []string {
 	t.Helper()
 	r, strategy := m.report, s.strategy(t)
-	// Confirm only the first check with this name: the other process would run that check in place of a later one.
+	// Confirm only the first check with this name: the other process would run that check in place of a later check.
 	_, again := searchedBefore.LoadOrStore([2]string{m.test, r.Scenario}, true)
 	if again || len(r.Found) == 0 || fuzzing() {
 		return nil

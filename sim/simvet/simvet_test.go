@@ -12,10 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// Each finding names what replaces the symbol, a range over a map may only gather, package variables that nobody
-// writes may stay, and an exception needs a reason and something to excuse. The packages are loaded together:
-// loading takes most of the time, because their dependencies are checked from source.
-func TestFindingsAreThoseThatTestdataExpects(t *testing.T) {
+// The testdata checks these rules: each finding names what replaces the symbol; a range over a map may only collect;
+// package variables that nobody writes are allowed; and an exception needs a reason and a finding to cover. The
+// packages are loaded together: loading takes most of the time, because their dependencies are checked from source.
+func TestFindingsMatchTestdata(t *testing.T) {
 	need.Long(t)
 	analysistest.Run(t, analysistest.TestData(), Analyzer, "planted", "maps1", "vars", "excused")
 }

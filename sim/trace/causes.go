@@ -5,8 +5,8 @@ import "math/bits"
 // blockEvents is the number of consecutive events in a causeBlock.
 const blockEvents = 1 << 10
 
-// causeBlock is what is kept of events to follow causes during the run. It has no pointer for each event, which the
-// garbage collector would scan, and which would keep ended tasks in memory.
+// causeBlock stores the causes and lanes of consecutive events, so that causes can be followed during the run. It
+// avoids a pointer per event, which the garbage collector would scan, and which would keep ended tasks in memory.
 type causeBlock struct {
 	names  []string // the names of the lanes that occur in the block
 	causes [blockEvents]uint64
@@ -19,7 +19,8 @@ type causeBlock struct {
 func (r *Recorder) RememberCauses(limit int) {
 	limit = min(max(limit, 1), 1<<24)
 	r.maxCauses, r.causesAfter = 1<<bits.Len(uint(limit-1)), r.count
-	r.causes, r.block = make([]*causeBlock, r.maxCauses/blockEvents+2), nil // the oldest and the newest are partial
+	// The oldest and the newest block are partial.
+	r.causes, r.block = make([]*causeBlock, r.maxCauses/blockEvents+2), nil
 }
 
 func (r *Recorder) remember(cause uint64, lane *Lane) {

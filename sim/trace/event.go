@@ -62,7 +62,7 @@ type Event struct {
 	Kind  Kind          `json:"kind"`           //
 	Cause uint64        `json:"cause"`          // the ID of the event that caused it; 0 if nothing did
 	Text  string        `json:"text,omitempty"` // what happened, in a few words
-	Hash  uint64        `json:"hash,string"`    // of every event up to this one
+	Hash  uint64        `json:"hash,string"`    // the hash of all events up to this one
 
 	// Relevant reports that the event is known to explain the run's failure, so reports open on it. It is not hashed.
 	Relevant bool `json:"-"`

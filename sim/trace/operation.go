@@ -11,7 +11,7 @@ type Operation struct {
 
 	Called Stamp
 	Ended  Stamp // zero while it is open
-	Effect Stamp // when the system was observed to do it; zero if that was not observed
+	Effect Stamp // when the system was observed to carry it out; zero if that was not observed
 }
 
 // Stamp is a position in a history, and its time. The zero Stamp is no position.

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestALaterChoiceReplacesThatOfItsKeyInPlace(t *testing.T) {
+func TestALaterChoiceReplacesTheChoiceWithItsKey(t *testing.T) {
 	first, second, again := Choice{Key: "b 0", Answer: 1}, Choice{Key: "a 0", Answer: 2}, Choice{Key: "b 0", Answer: 3}
 	for keep, want := range map[int][]Choice{0: nil, 10: nil, All: {again, second}} {
 		r := NewRecorder(keep)

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// Loop is an endpoint in memory whose messages arrive at itself.
+// Loop is an in-memory endpoint that receives every message that it sends.
 type Loop struct {
 	messages chan core.Message
 	closed   chan struct{}

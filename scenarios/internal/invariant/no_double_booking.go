@@ -27,7 +27,7 @@ type booking struct {
 	cores  uint32
 }
 
-// termOf is a term of a datacenter, as counted by the gate of a boot id.
+// termOf identifies a leadership term of a datacenter. It includes the boot id of the gate that numbered the term.
 type termOf struct {
 	datacenter string
 	term, gate uint64

@@ -23,12 +23,12 @@ type noResidue struct {
 	timing
 	tasks     func(life) []string
 	givenUp   func() time.Duration // time after which a silent worker is considered dead
-	workers   func() time.Duration // how long workers keep entries that nobody takes
+	workers   func() time.Duration // how long a worker keeps report entries that no manager accepts
 	retention time.Duration
 	jobs      orderedMap[string, fact.Planned]
 	kept      orderedMap[keptKey, keeping]
 	left      []*keeping // the elements of kept that still have to be checked
-	hasTwins  bool       // some worker was displaced
+	hasTwins  bool       // some worker was displaced by another process with the same name
 }
 
 // keptKey identifies what a node keeps: a job, or an attempt on a worker.

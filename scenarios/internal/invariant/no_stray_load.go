@@ -10,15 +10,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// noStrayLoad checks every request that reaches the target. The gate must have opened its attempt, and its worker
-// must have accepted it. No request is sent more than two heartbeats after the end reached the worker, or once no
-// manager has answered the worker for dead + grace on the worker's steady clock. Two attempts of a shard never
-// send side by side, nor do two workers for one attempt.
+// noStrayLoad checks every request that reaches the target. The gate must have opened its attempt, and its worker must
+// have accepted it. No request is sent more than two heartbeats after the end reached the worker, or once no manager
+// has responded to the worker for dead + grace on the worker's monotonic clock. Two attempts of a shard never send at
+// the same time, nor do two workers for one attempt.
 //
-// A shard's next attempt is opened only after the previous one was closed. It continues where the plan is by
-// then: it runs what is left, and does not send what is overdue in a burst. An attempt whose worker was not
-// answered for dead + grace never continues, and a worker that is leaving accepts nothing. No load begins after
-// the end of its job has reached the worker.
+// A shard's next attempt is opened only after the previous one was closed. It continues where the plan is by then: it
+// runs what is left, and does not send what is overdue in a burst. An attempt whose worker had no response for dead +
+// grace never continues, and a worker that is leaving accepts nothing. No load begins after the end of its job has
+// reached the worker.
 //
 // Every release is checked in the step in which the engine's tap sees it. Without a World, checks that depend on
 // durations are skipped.
@@ -57,7 +57,7 @@ type loadOf struct {
 
 // workerLife is what a worker's process knows about its manager and about jobs that have ended.
 type workerLife struct {
-	sent         core.Instant // when the last heartbeat was sent, on its steady clock
+	sent         core.Instant // when the last heartbeat was sent, on the worker's monotonic clock
 	answered     core.Instant // when the last answered heartbeat was sent
 	ended        orderedMap[string, stopOf]
 	gaps         []time.Duration // the gaps of 1 s or more between answered heartbeats
@@ -223,8 +223,8 @@ func (c *noStrayLoad) release(f *released, who process, at time.Duration) error 
 	return c.checkTiming(f, s, who, at)
 }
 
-// checkBurst checks that a later attempt does not make up for the time before it: in its first second it releases no
-// more than two seconds' worth of its shard's plan + burstAllowed, except after a suspension.
+// checkBurst checks that a later attempt does not send the load that was due before it began. In its first second it
+// may release two seconds' worth of its shard's plan plus burstAllowed, or more after a suspension.
 func (c *noStrayLoad) checkBurst(f *released, s *loadOf, who process, at time.Duration) error {
 	if s.released == 0 {
 		s.first = at

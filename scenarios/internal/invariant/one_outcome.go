@@ -41,7 +41,7 @@ type outcome struct {
 	since     stopwatch                // the gate's time since it last opened an attempt of the job
 	began     time.Duration            // when the first attempt was opened; 0 before
 	at        time.Duration            // when its cancel was accepted
-	delays    map[string]time.Duration // of every node, at that time
+	delays    map[string]time.Duration // the total delay of each node when the cancel was accepted
 }
 
 // cancelSlack is how long the gate's task may take to handle the end of its wait after a cancel.
@@ -180,7 +180,7 @@ func (c *oneOutcome) take(f fact.CancelTaken, o check.Observation) error {
 	return nil
 }
 
-// answered compares the answer to a client with what the gate decided.
+// answered compares the response to a client's cancel with what the gate decided.
 func (c *oneOutcome) answered(f fact.CancelAnswered, client string) error {
 	j := c.job(f.Job)
 	cancelled := j.cancelled || j.state == protocol.JobCancelled

@@ -1,13 +1,12 @@
 package invariant
 
-// orderedMap has a record for each key, in the order in which the keys were added, so that a deterministic run may
-// iterate over it, unlike over a map. Most lookups are for the same key as the last one, which then need not be
-// hashed.
+// orderedMap is a map that keeps its keys in insertion order, so that a deterministic run may iterate over it. It
+// caches the last lookup, because most lookups repeat the previous key.
 type orderedMap[K comparable, V any] struct {
 	at     map[K]*V
 	order  []*V
 	last   K
-	record *V // of last; nil before the first lookup
+	record *V // the record of the key last; nil before the first lookup
 }
 
 // get returns the record of a key. It adds a zero record if there is none.

@@ -12,7 +12,7 @@ import (
 type reading struct {
 	level   backpressure.Level
 	since   time.Duration
-	manager stopwatch // since then
+	manager stopwatch // the manager's time since it began to read this level
 	gate    stopwatch
 }
 

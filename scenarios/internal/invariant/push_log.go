@@ -99,7 +99,7 @@ func (j *logHistory) follow(key sessionKey, after uint64) {
 	r.op = j.history.Call(r.client, readAfter{after})
 }
 
-// leave ends a session's open read. A read without an answer has no effect.
+// leave ends a session's open read. A read without a response has no effect.
 func (j *logHistory) leave(key sessionKey) {
 	if r := j.next.get(key); r.op != nil {
 		r.op.Refuse()
@@ -107,7 +107,8 @@ func (j *logHistory) leave(key sessionKey) {
 	}
 }
 
-// arrive records a push at a session: the answer to its open read, or a number that arrives again or too early.
+// arrive records a push that reaches a session. It is either the response to the session's open read, or a duplicate or
+// out-of-order push.
 func (j *logHistory) arrive(key sessionKey, f fact.PushIn) {
 	r, taken := j.next.get(key), pushed{from: f.From, to: f.Number, gap: f.Gap, digest: f.Digest}
 	if f.Known || f.Skipped || r.op == nil {

@@ -73,7 +73,7 @@ func TestClientOrderKeepsTwoClientsOfAJobApart(t *testing.T) {
 	}.test(t, newClientOrder)
 }
 
-func TestClientOrderHoldsEveryPartyToTheGatesNumbers(t *testing.T) {
+func TestClientOrderChecksEveryPartyAgainstTheGatesNumbers(t *testing.T) {
 	said := func(n, digest uint64) fact.Pushed {
 		return fact.Pushed{Job: "j1", Number: n, Digest: digest, Windows: 1, Status: true, Totals: ok(n)}
 	}

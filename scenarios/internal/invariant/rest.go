@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// rest records what nodes keep of jobs, to tell when a run has nothing left to check.
+// rest records which jobs each node still keeps, to tell when the cluster is idle and a run has nothing left to check.
 type rest struct {
 	jobs    []string
 	changed time.Duration // when a gate last changed a job

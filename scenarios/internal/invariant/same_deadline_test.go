@@ -28,7 +28,7 @@ func TestSameDeadlineBoundsEachTime(t *testing.T) {
 			Attempts: []protocol.AdoptedAttempt{{Attempt: protocol.Attempt{Attempt: 2}, Elapsed: elapsed, Left: left}},
 		}}}
 	}
-	// Each message is sent 5 s after the plan began, of a job with a deadline of 30 s.
+	// Each message is sent 5 s after the plan began. The job has a deadline of 30 s.
 	for _, c := range []struct {
 		node, method string
 		body         wire.Message

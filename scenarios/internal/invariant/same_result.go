@@ -11,10 +11,11 @@ import (
 )
 
 // sameResult checks that each job of a mild run has the result that it would have without faults, given the changes and
-// cancellations of its user. It knows nothing of the faults, and reads no clock.
+// cancellations of its user. A run is mild if the cluster must hide all of its faults. The check knows nothing of the
+// faults, and reads no clock.
 type sameResult struct{ audit *Audit }
 
-// applies reports whether the run is mild. Rare branches shrink buffers, and so make any run harsh.
+// applies reports whether the run is mild. A run with rare branches never is, because they shrink buffers.
 func (c *sameResult) applies() bool { return c.audit.Mild && !c.audit.tookRareBranches() }
 
 // Name implements check.Invariant.

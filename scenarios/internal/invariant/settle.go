@@ -6,8 +6,8 @@ import "time"
 // passes from the gate to a manager, to a worker and back.
 const settleRetries = 4
 
-// SettleTime returns how long after its last fault the cluster is where it would be without faults. A retry is the
-// timeout of a call, and the longest wait before the next one. Several gates also wait for a lease to end.
+// SettleTime returns how long the cluster may take to recover fully after its last fault. Each retry costs the timeout
+// of a call plus the longest backoff. A cluster with several gates also waits for a lease to expire.
 func (a *Audit) SettleTime() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -19,5 +19,5 @@ func (a *Audit) SettleTime() time.Duration {
 }
 
 // LossTime returns how much longer the cluster takes to settle if a worker may be lost: no other worker may take over
-// until that one has certainly stopped.
+// until the lost worker has certainly stopped.
 func (a *Audit) LossTime() time.Duration { return a.givenUpAfter() + a.earlierLeaders() }

@@ -50,7 +50,7 @@ func TestARestartedGateStoresACancelThatHadComeTooLate(t *testing.T) {
 	require.NoError(t, c.learn("c1", ofJob("the cancellation", "", 0)))
 }
 
-func TestCheckpointsCountOnFromTheRestoredOne(t *testing.T) {
+func TestCheckpointNumbersContinueAfterARestore(t *testing.T) {
 	const queued, timeout = protocol.JobQueued, protocol.JobTimeout
 	j := storedJob{written: []checkpoint{{2, queued}, {3, timeout}}, saved: checkpoint{4, queued}}
 	require.Error(t, j.restore(fact.Restored{Number: 3, State: timeout}))

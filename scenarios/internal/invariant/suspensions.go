@@ -16,7 +16,8 @@ func (a *Audit) Suspend(node string, d time.Duration) {
 	a.World.Node(node).Suspend(d)
 }
 
-// suspended returns the total length of the suspensions of some nodes that have begun before a time.
+// suspended returns the total length of the suspensions that began before the given time, on the nodes that isOf
+// selects.
 func (a *Audit) suspended(isOf func(node string) bool, before time.Duration) (total time.Duration) {
 	for _, s := range a.suspensions {
 		if isOf(s.node) && s.from <= before {

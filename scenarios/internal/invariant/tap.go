@@ -11,20 +11,20 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Tap observes the engine of one worker process. It records the truth, and passes each release to the invariants
-// in the step in which it happens.
+// Tap observes the engine of one worker process. It records in Truth what the engine really sent, and passes each
+// release of requests to the invariants in the step in which it happens.
 type Tap struct {
 	audit   *Audit
 	worker  string
 	process int
-	silence time.Duration // after which the worker must have stopped its load
+	silence time.Duration // the time without a manager after which the worker must have stopped its load
 }
 
 // released is what a tap passes to invariants. It is not one of the system's facts: no node notes it.
 type released struct {
 	stream  stats.Stream
 	n       int
-	now     core.Instant // of the worker's steady clock
+	now     core.Instant // on the worker's monotonic clock
 	silence time.Duration
 }
 

@@ -22,7 +22,7 @@ type Request struct {
 	Stream       stats.Stream
 	Worker, Step string
 	User         uint32
-	IsFirst      bool          // of its iteration
+	IsFirst      bool          // the request is the first of its iteration
 	Planned      time.Duration // since the start of its workflow's plan
 	Received     time.Duration // by the World's clock
 	Outcome      stats.Outcome
@@ -69,7 +69,7 @@ func (a *Audit) logOf(job string, file *generate.JobFile) *targetLog {
 // choice, such as the exact end of a load, or whether a delay of the worker counts.
 type bounds struct{ low, high float64 }
 
-// unmeasured are the bounds of a figure without requests.
+// unmeasured is the empty range, for a figure that has no requests.
 var unmeasured = bounds{math.Inf(1), math.Inf(-1)}
 
 func (b bounds) String() string {
@@ -81,7 +81,7 @@ func (b bounds) String() string {
 
 func (b bounds) join(c bounds) bounds { return bounds{min(b.low, c.low), max(b.high, c.high)} }
 
-// judge reports whether some value holds a threshold, and whether some value crosses it.
+// judge reports whether some value within the bounds meets a threshold, and whether some value violates it.
 func (b bounds) judge(t generate.Threshold) (mayHold, mayCross bool) {
 	operator, limit := t.Bound()
 	holds := func(v float64) bool {
@@ -139,7 +139,7 @@ func (l *targetLog) figure(t generate.Threshold, requests []*Request) bounds {
 		return bounds{n / span.high, n / max(span.low, 1e-9)}
 	case threshold.SentRate:
 		sent := l.sentShare(t, false, true)
-		if l.file.Model.IsClosed() && !l.isCompleted { // The plan of users ends with their job.
+		if l.file.Model.IsClosed() && !l.isCompleted { // A closed-model plan ends when its job does.
 			sent.high = 1
 		}
 		return sent
@@ -218,7 +218,7 @@ func timeOf(figure generate.Figure, times []float64) (mean float64) {
 // job is cut short or its users have a number of iterations. With tail, it may include the time of the last iterations.
 func (l *targetLog) span(t generate.Threshold, tail bool) (longest bounds) {
 	const onTime = time.Second  // A worker that starts this much after the others is not late.
-	ends := map[string]bounds{} // by workflow, with those before it
+	ends := map[string]bounds{} // by workflow, including the workflows that it waits for
 	covered := l.covered(t)
 	slices.SortStableFunc(covered, func(a, b protocol.WorkflowSpec) int { return l.depth(&a) - l.depth(&b) })
 	for _, w := range covered {

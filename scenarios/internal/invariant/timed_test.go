@@ -19,7 +19,7 @@ type action struct {
 	do   func(core.Env) // nil: it crashes
 }
 
-// at returns a moment at which a node notes facts.
+// at returns an action in which a node notes facts.
 func at(seconds float64, node string, events ...core.Event) action {
 	return action{time.Duration(seconds * float64(time.Second)), node, func(env core.Env) {
 		for _, event := range events {
@@ -28,27 +28,27 @@ func at(seconds float64, node string, events ...core.Event) action {
 	}}
 }
 
-// in returns the same moment, but in a task with that name.
+// in returns the same action, run in a task with the given name.
 func in(task string, m action) action {
 	do := m.do
 	m.do = func(env core.Env) { env.Go(task, func() { do(env) }) }
 	return m
 }
 
-// lingering returns a moment that starts a task of one minute.
+// lingering returns an action that starts a task which runs for one minute.
 func lingering(seconds float64, node, task string) action {
 	return in(task, action{time.Duration(seconds * float64(time.Second)), node, func(env core.Env) {
 		_ = env.Sleep(env.Context(), time.Minute)
 	}})
 }
 
-// slept returns a moment at which nothing happens.
+// slept returns an action that does nothing, so that the run lasts until its time.
 func slept(seconds float64) action {
 	return action{time.Duration(seconds * float64(time.Second)), topo.Gate, func(core.Env) {}}
 }
 
-// checkTimed checks an invariant in a World in which nodes do what moments say, in order. It returns the invariant's
-// error message, or "". Invariants about durations, tasks and causes need this.
+// checkTimed checks an invariant in a World in which nodes perform the given actions in order. It returns the
+// invariant's error message, or "". Invariants about durations, tasks and causes need a World.
 func checkTimed(t *testing.T, make func(*Audit) check.Invariant, moments ...action) string {
 	t.Helper()
 	outcome := check.Execute(check.Settings{Name: "play"}, func(r *check.Run) {

@@ -70,5 +70,5 @@ func (p timing) taken(w stopwatch, node string, at time.Duration) time.Duration 
 	return at - w.at - (p.delayed(node) - w.delayed)
 }
 
-// drifted returns how long d may take on the slowest steady clock.
+// drifted returns how long d may take on the slowest monotonic clock.
 func drifted(d time.Duration) time.Duration { return d + d/20 }

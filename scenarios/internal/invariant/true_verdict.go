@@ -19,8 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// trueVerdict compares each threshold of a run, and its exit code, with the target's log. That holds under any faults.
-// A run without a verdict needs a fault that can cost measurements, or a user's stop.
+// trueVerdict compares each threshold of a run, and its exit code, with the target's log. They must agree under any
+// faults. A run may end without a verdict only if a fault can have lost measurements, or the user has stopped it.
 type trueVerdict struct{ audit *Audit }
 
 // Name implements check.Invariant.
@@ -55,7 +55,8 @@ func (c *trueVerdict) End() error {
 			err = errors.Join(x.checkDecided(seen), x.checkSeries(seen), x.checkClocks(seen), x.checkWarmUps(seen))
 		}
 		if err != nil {
-			// Findings are told apart by their words, so the exit code and the figure are also in words.
+			// Findings are grouped by the words of their messages, ignoring numbers, so the exit code and the figure
+			// are spelled out.
 			code := x.document.ExitCode
 			return fmt.Errorf("job %s has exit code %d, %s, but %w", x.job, code, codeInWords(code), err)
 		}
@@ -85,7 +86,7 @@ func (a *Audit) tookRareBranches() bool {
 	return a.World != nil && slices.ContainsFunc(a.World.RareBranches(), func(b sim.RareBranch) bool { return b.Taken })
 }
 
-// checkWarmUps requires that a dependent workflow has what the time before its start has left of the warm-up.
+// checkWarmUps requires that a dependent workflow gets the part of the job's warm-up that remains when it starts.
 func (x *exit) checkWarmUps(seen *targetLog) error {
 	for _, r := range seen.requests {
 		left := max(x.file.WarmUp-(r.Received-r.Late-r.Planned-seen.first), 0)
@@ -280,7 +281,7 @@ func (l *targetLog) crossedAt(t generate.Threshold, certainly bool) (since time.
 	return since
 }
 
-// checkDecided requires a verdict unless the script has given a reason for none.
+// checkDecided requires a verdict, unless something in the script justifies its absence.
 func (x *exit) checkDecided(seen *targetLog) error {
 	isStopped := slices.ContainsFunc(x.Stops, func(s Stop) bool { return s.Job == x.job && !s.IsPause })
 	isExplained := func(line results.Threshold) bool { // One delayed task can leave a minimum undecided.

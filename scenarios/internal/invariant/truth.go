@@ -29,8 +29,8 @@ type Executed struct {
 
 	// The fields below are set only in a run of a job file.
 	Requests    []*Request    // in the order in which the target has received them
-	Iterations  []*Request    // of several steps
-	Plan        load.Plan     // the attempt's part
+	Iterations  []*Request    // only iterations that have several steps
+	Plan        load.Plan     // the attempt's part of its workflow's plan
 	From, Until time.Duration // the times of Plan in which the engine has run
 }
 

@@ -124,7 +124,7 @@ func statistics() porcupine.Model {
 	}
 }
 
-// ReadStatus has the nth reader read a job's status, as an operation of the history.
+// ReadStatus reads a job's status as reader number nth, and records the read in the history.
 func (a *Audit) ReadStatus(env core.Env, c *client.Client, nth int, job string) (status protocol.JobStatus, err error) {
 	err = a.reads.job(job).history.Record(opClientRead+nth, read{}, func() (any, error) {
 		status, err = c.Status(env.Context(), job)

@@ -80,7 +80,7 @@ func (a *Audit) allWitnesses() []*witness {
 }
 
 // changedWorkflows returns the workflows of the job, with the changes that the client knows of. The reference model
-// compares those with the requests.
+// checks those changes against the clients' requests.
 func (w *witness) changedWorkflows() []protocol.WorkflowSpec {
 	all := slices.Clone(w.spec.Workflows)
 	for _, made := range w.session.Books().Status.Changes {

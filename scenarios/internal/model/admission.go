@@ -38,7 +38,7 @@ func (m *Model) mayAccess(c *call, owner, team string, needed gate.Sharing) bool
 		m.gate.Policy != nil && c.rights.Group == team
 }
 
-// checkAccess requires that exactly those clients see, cancel and change a job who may.
+// checkAccess requires that a client can see, cancel and change a job if and only if it has the right to.
 func (j *job) checkAccess() (err error) {
 	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
 		if may := j.model.mayUse(c, j, needed); !c.moved && !j.submitted.moved &&
@@ -164,7 +164,7 @@ func highestRate(spec *protocol.JobSpec, changes []protocol.WorkflowChange) (sum
 
 func perSecond(r load.Rate) float64 { return float64(r.Count) / r.Per.Seconds() }
 
-// rounding is less than any difference between rates that matters.
+// rounding is the tolerance for comparing rates. It is below any difference that matters.
 const rounding = 1e-6
 
 // checkBudget requires that the rate and the number of new jobs that the gate granted in a call were within the team's

@@ -28,7 +28,7 @@ func (m *Model) RecordClient(c *client.Client, node string, config *client.Confi
 type call struct {
 	by           *user
 	rights       gate.Rights // the client's rights when the call began
-	moved        bool        // the client has changed its team since
+	moved        bool        // the client has changed its team since the call began
 	began, ended time.Duration
 	endedIn      event
 	err          error
@@ -206,7 +206,7 @@ func (j *job) statuses(yield func(told[*protocol.JobStatus]) bool) {
 	}
 }
 
-// end returns the terminal status of a job as it was told first; its value is nil if no client was told any.
+// end returns the first terminal status of a job that any client received; its value is nil if there is none.
 func (j *job) end() told[*protocol.JobStatus] {
 	first := told[*protocol.JobStatus]{at: never}
 	for s := range j.statuses {

@@ -73,7 +73,8 @@ func (c *change) asks(made protocol.WorkflowChange) bool {
 		cmp.Or(c.request.Key, made.Key) == made.Key
 }
 
-// targets returns the workflows that a request is about: the one that it names, with those that share its rate, or all.
+// targets returns the workflows that a request is about: the named workflow and the workflows that share its rate, or
+// all workflows if the request names none.
 func (j *job) targets(request *protocol.Change) (all []*protocol.WorkflowSpec) {
 	shares := func(w *protocol.WorkflowSpec) bool { return w != nil && len(w.Plan.Shares) > 0 }
 	for i := range j.spec.Workflows {

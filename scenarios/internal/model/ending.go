@@ -70,8 +70,8 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 	return between("its wait", end.Waited, wait, never)
 }
 
-// checkDelivered requires that a job whose load has all been sent completes with all of it, however long and often its
-// gate was away: that time does not count.
+// checkDelivered requires that a job which has sent all its load completes, and counts all of that load. Outages of the
+// gate must not prevent that, however long or frequent: their time does not count.
 func (j *job) checkDelivered(end *protocol.JobStatus) error {
 	if j.faults.kind != gateAway || len(j.cancels) > 0 || len(j.spec.Datacenters) == 0 {
 		return nil
@@ -189,7 +189,8 @@ func (a *attempt) isBusy() bool {
 	return a.reliable && len(a.arrivals) > 0
 }
 
-// mayWaitForNodes reports whether a job lacks room, or was submitted before all managers had registered.
+// mayWaitForNodes reports whether the cluster is too small for a job, or the job was submitted before all managers had
+// registered.
 func (j *job) mayWaitForNodes() bool { return j.lacksRoom() || j.submitted.began < j.faults.lastJoined }
 
 // lacksRoom reports whether a job needs a datacenter, or more cores, than the cluster has.
@@ -203,7 +204,8 @@ func (j *job) lacksRoom() bool {
 // cores returns the number of cores in one datacenter.
 func (m *Model) cores() uint32 { return m.shape.Cores * uint32(m.shape.Workers) }
 
-// checkCancelled requires that a cancelled job has the reason of a cancel, or has been without a client for its limit.
+// checkCancelled requires that a cancelled job has the reason that a client's cancel gave, or has had no client for as
+// long as it may run unattended.
 func (j *job) checkCancelled(end *protocol.JobStatus) error {
 	for _, c := range j.cancels {
 		if c.response.Accepted && strings.Contains(end.Message, c.reason) {

@@ -38,7 +38,8 @@ func stepOf(err error) uint64 {
 	return math.MaxUint64
 }
 
-// earliest returns the error that shows first, or nil. Of several in one step it returns the first in the list.
+// earliest returns the error with the earliest step, or nil. If several errors share that step, it returns the first in
+// the list.
 func earliest(errs ...error) (first error) {
 	for _, err := range errs {
 		if err != nil && (first == nil || stepOf(err) < stepOf(first)) {

@@ -17,7 +17,7 @@ import (
 // the time limits of the rules.
 type faults struct {
 	world  *sim.World           // nil over TCP
-	settle func() time.Duration // how long after a fault the cluster is where it would be without it
+	settle func() time.Duration // how long the cluster may take to recover fully from a fault
 
 	declared  bool          // the script injects no fault without informing the model
 	aimed     bool          // the script also calls Disturb for each fault
@@ -255,7 +255,7 @@ func (f *faults) bootedIn(node string, from, until time.Duration) bool {
 	})
 }
 
-// longest and shortest return what a duration may be on a steady clock that drifts.
+// longest and shortest bound how long d may last on a monotonic clock that drifts.
 func longest(d time.Duration) time.Duration  { return d + d/18 + time.Millisecond }
 func shortest(d time.Duration) time.Duration { return d - d/18 - time.Millisecond }
 

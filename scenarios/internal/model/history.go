@@ -26,8 +26,8 @@ func (j *job) explain(err error) error {
 	return in("job "+j.id+" ("+j.spec.Name+")", err)
 }
 
-// history returns what clients have requested of a job and were told, and its attempts. If the given node has run some
-// of them, those of other workers are left out.
+// history returns what clients have requested of a job and were told, and the job's attempts. If the given node has run
+// some of the attempts, the attempts of other workers are left out.
 func (j *job) history(node string) (all []trace.Event) {
 	add := func(e event, format string, args ...any) {
 		all = append(all, trace.Event{Step: e.Step, At: e.At, Lane: e.node, Text: fmt.Sprintf(format, args...)})

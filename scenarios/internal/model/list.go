@@ -40,7 +40,7 @@ func (m *Model) checkLists() error {
 	return nil
 }
 
-// checkList requires that a list has the newest jobs first, and only those that its client may see.
+// checkList requires that a list has the newest jobs first, and only jobs that its client may see.
 func (m *Model) checkList(l *listing) error {
 	if n := uint32(len(l.list.Jobs)); l.limit > 0 && n > l.limit || l.list.Older > 0 && n != l.limit {
 		return fmt.Errorf("it has %d jobs and leaves out %d, with a limit of %d", n, l.list.Older, l.limit)

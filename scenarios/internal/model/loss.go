@@ -121,7 +121,7 @@ func (j *job) checkBound(l *protocol.LostStream) error {
 	plan, origin := shard[0].Plan, j.submitted.began
 	mayRun := j.faults.silence + j.faults.silence/10
 	if j.model.shape.Standbys > 0 {
-		mayRun = plan.Duration // under a manager that does not know that it was replaced
+		mayRun = plan.Duration // the worker may run on under a manager that does not know that it was replaced
 	}
 	if a := j.model.running[l.Stream]; j.faults.kind == workersCrashed {
 		origin, _ = span(shard)

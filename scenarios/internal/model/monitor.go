@@ -45,7 +45,7 @@ func counted(counters []role.Counter, name string) (n uint64) {
 	return n
 }
 
-// monitorJobs checks the jobs of a gate. Their statuses are judged at the end, like those that clients are told.
+// monitorJobs checks the jobs of a gate. Their statuses are judged at the end, like the statuses that clients receive.
 func (m *Model) monitorJobs(g *gate.Gate, node string) error {
 	ended := g.EndedJobs()
 	for _, report := range g.Jobs(math.MaxInt) {

@@ -27,7 +27,8 @@ func (j *job) checkPace() error {
 // queuePoll is how long a start may take to notice that its turn has come.
 const queuePoll = time.Second
 
-// checkStarts requires that a workflow starts once it can: when those before it have ended, and all jobs fit together.
+// checkStarts requires that a workflow starts once it can: when its dependencies have ended, and the cluster has room
+// for all jobs.
 func (j *job) checkStarts() error {
 	ended, _ := j.lifetime()
 	if c := j.cancelledBefore(ended); c != nil {

@@ -13,7 +13,7 @@ import (
 // placeholder matches "${name}", with the quotes around it if it has both.
 var placeholder = regexp.MustCompile(`"\$\{([\w.-]+)\}"|\$\{([\w.-]+)\}`)
 
-// isCounted reports whether every workflow provides a value of this name: a number of its requests.
+// isCounted reports whether name is one of the request counts that every workflow provides as a value.
 func isCounted(name string) bool { return name == "sent" || name == "ok" || name == "failed" }
 
 // filler puts secrets, and the values of earlier workflows, into a target. It knows the forms that scenarios use: in

@@ -53,7 +53,7 @@ type example struct {
 // maxExamples is how many failures of an attempt come with their responses.
 const maxExamples = 2
 
-// explain gives the first failed requests of an attempt a response.
+// explain attaches a response to each of the first failed requests of an attempt.
 func (a *attempt) explain(s *load.Sample) {
 	if s.Outcome != stats.Failed || len(a.examples) == maxExamples {
 		return

@@ -29,8 +29,8 @@ func (j *job) checkRequests() (first error) {
 	return first
 }
 
-// checkContent compares the requests of an attempt with those of its workflow, with the values that earlier workflows
-// have provided. All attempts of a workflow send the same.
+// checkContent compares the requests of an attempt with the requests that its workflow specifies, filled with the
+// values that earlier workflows have provided. All attempts of a workflow must send the same content.
 func (j *job) checkContent(w *protocol.WorkflowSpec, a *attempt) error {
 	got, known := wire.Marshal(&a.Target), !j.submitted.moved // a team may add restrictions
 	if first := j.of(w.Name, "")[0]; first != a {
@@ -180,8 +180,9 @@ const engineStep = 60 * time.Millisecond
 // changeNotice is how late a scripted engine may notice the first change, because it only looks at each arrival.
 const changeNotice = 2 * time.Second
 
-// checkTimes requires that all attempts of a workflow keep one schedule, successors too, and that each arrival is sent
-// when the plan with its changes has it: never in a pause, for example. A workflow that ran to its end has sent all.
+// checkTimes requires that all attempts of a workflow, including successors, follow one schedule, and that each arrival
+// is sent when the changed plan says: never in a pause, for example. A workflow that ran to its end must have sent all
+// arrivals.
 func (j *job) checkTimes(w *protocol.WorkflowSpec) (first error) {
 	attempts, end := j.of(w.Name, ""), j.end().value
 	if !j.faults.losesNothing() && !j.faults.onlyWorkersFail() || len(attempts) == 0 || end == nil {
@@ -231,7 +232,7 @@ func firstAfter(attempts []*attempt, at time.Duration) (first event) {
 	return first
 }
 
-// checkTime checks when one of the total arrivals of a plan was sent.
+// checkTime checks when arrival x was sent. total is the number of arrivals in the plan.
 func (m *Model) checkTime(a *attempt, x arrival, plan *load.Plan, total uint64) error {
 	n := x.number - plan.Number(0)
 	if n >= total {

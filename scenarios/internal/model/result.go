@@ -153,7 +153,7 @@ func (j *job) planned(changes []protocol.WorkflowChange) (arrivals, requests uin
 	return arrivals, requests
 }
 
-// checkState requires that the state of a job is what the ends of its workflows make it.
+// checkState requires that the state of a job follows from how its workflows ended.
 func (j *job) checkState(r *protocol.JobResult) error {
 	ends := map[protocol.EndState]int{}
 	for i := range r.Workflows {
@@ -329,7 +329,7 @@ func explained(causes stats.Causes, counts stats.Counts) error {
 	return nil
 }
 
-// sameCauses compares causes without their examples, in an order that does not depend on that of their arrival.
+// sameCauses compares two sets of causes, ignoring their examples and the order in which they arrived.
 func sameCauses(got, want stats.Causes) error {
 	inOrder := func(causes stats.Causes) stats.Causes {
 		out := slices.Clone(causes)

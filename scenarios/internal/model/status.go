@@ -133,7 +133,8 @@ func (j *job) checkCounts(s *protocol.JobStatus, received *stats.Tally) error {
 	return err
 }
 
-// checkProgress requires that a later status takes back nothing of an earlier one, also across restarts of the gate.
+// checkProgress requires that a later status never goes back behind an earlier status, even across restarts of the
+// gate.
 func checkProgress(earlier, s *protocol.JobStatus) error {
 	for i, w := range earlier.Workflows {
 		if now := s.Workflows[i]; now.State < w.State || w.State.Ended() && now != w {

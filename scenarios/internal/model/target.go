@@ -49,7 +49,7 @@ func (a *attempt) sentIn(x arrival) event { return event{trace.Stamp{Step: x.ste
 // origin returns when the attempt's plan began.
 func (a *attempt) origin() time.Duration { return a.began - a.From }
 
-// Engine is an engine of a worker as the model has to know it.
+// Engine describes an engine of a worker to the model.
 type Engine struct {
 	Name     string
 	Engine   load.Engine
@@ -239,8 +239,8 @@ func seen(c stats.Counts) stats.Counts {
 	return c
 }
 
-// hasAll reports whether counts have all arrivals of some attempts, and so all their requests. A worker that has died
-// in an iteration has sent further requests.
+// hasAll reports whether counts include all arrivals of some attempts, and so all their requests. If a worker has died
+// in the middle of an iteration, it has sent requests that no counted arrival covers.
 func hasAll(counts stats.Counts, attempts []*attempt) bool {
 	var all stats.Counts
 	for _, a := range attempts {

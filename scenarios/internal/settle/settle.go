@@ -1,8 +1,8 @@
-// Package settle says why a simulated cluster is not yet where it would be without the faults that it has had.
+// Package settle says why a simulated cluster has not yet recovered from its faults.
 //
 // A [Cluster] follows the facts of a run, with any number of gates. When the faults have stopped, the run polls
-// [Cluster.Pending] until it returns no reason. The package knows nothing of the faults, and sets no bound of time.
-// It does not promise that a settled cluster works: the probe job that follows shows that.
+// [Cluster.Pending] until it returns no reason. The package knows nothing of the faults, and sets no time limit. It
+// does not promise that a settled cluster works: the run then submits a probe job to show that.
 package settle
 
 import (
@@ -39,7 +39,7 @@ type work struct {
 	kind, subject string
 }
 
-// The kinds of work, as Pending words them.
+// The kinds of work, as they appear in the result of Pending.
 const (
 	job     = "has not ended job"
 	attempt = "still runs"
@@ -134,7 +134,7 @@ func (c *Cluster) Pending(faultsEnded time.Duration) string {
 			}
 		}
 	}
-	if c.world.Now() < c.repeatedAt+200*time.Millisecond { // Rare branches can leave a long queue of them.
+	if c.world.Now() < c.repeatedAt+200*time.Millisecond { // Rare branches can leave a long queue of repeated entries.
 		return "a manager still relays old entries"
 	}
 	for _, w := range c.work {

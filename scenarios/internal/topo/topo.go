@@ -13,7 +13,7 @@ import (
 // The nodes of which a cluster has at most one.
 const (
 	Gate   = "g1" // the only gate, or the first of several
-	Ledger = "l1" // that several gates share
+	Ledger = "l1" // the ledger that several gates share
 	Prober = "c0" // the client of the last job of each run
 )
 
@@ -53,7 +53,7 @@ func Worker(dc, i int) string { return "w-" + string(rune('a'+dc)) + strconv.Ito
 // Client names a client.
 func Client(i int) string { return "c" + strconv.Itoa(i+1) }
 
-// Shape is the number of nodes of each role. The fields are those of scenarios.Shape.
+// Shape is the number of nodes of each role. scenarios.Shape documents the fields.
 type Shape struct {
 	Datacenters, Workers, Standbys, Gates int
 	Cores                                 uint32

@@ -30,7 +30,7 @@ func Example() {
 		w := r.World(sim.Config{})
 		w.Workload(w.AddNode("store", func(core.Env) {}), "client", func(env core.Env) {
 			puts = append(puts, history.Call(0, model.Put[string]{Key: "a", Value: "new"}))
-			env.Note(put{0}) // the store has the value; its answer is lost, and then the store crashes
+			env.Note(put{0}) // the store has the value; its response is lost, and then the store crashes
 			history.Call(1, model.Get{Key: "a"}).Return(model.None[string]())
 		})
 		w.Run()

@@ -69,8 +69,7 @@ func describe(input, output any) string {
 	return fmt.Sprintf("%v: %v", input, output)
 }
 
-// partition splits a history by the key that of returns for an input, in the order in which the keys first
-// appear.
+// partition splits a history by the key that keyOf returns for an input, in the order in which the keys first appear.
 func partition(keyOf func(input any) any) func([]porcupine.Operation) [][]porcupine.Operation {
 	return func(history []porcupine.Operation) (parts [][]porcupine.Operation) {
 		places := map[any]int{}

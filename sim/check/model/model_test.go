@@ -81,9 +81,8 @@ func kinds() []kind {
 	}
 }
 
-// concurrently simulates clients that use a real object at random: each operation is carried out at some moment
-// or not at all, and answered at a later one or not at all. noting is the percentage of effects that are
-// recorded.
+// concurrently simulates clients that use a real object at random. Each operation is carried out at some moment or
+// never, and gets its response later or never. noting is the percentage of effects that are recorded.
 func concurrently(t *rapid.T, k kind, noting int) *check.History {
 	type question struct {
 		op     *check.Operation
@@ -102,7 +101,7 @@ func concurrently(t *rapid.T, k kind, noting int) *check.History {
 				if rapid.IntRange(1, 100).Draw(t, "noted") <= noting {
 					a.op.TookEffect()
 				}
-			default: // it gets its answer, or gives up on it
+			default: // the client gets its response, or gives up waiting
 				if a.done && rapid.IntRange(0, 3).Draw(t, "answered") > 0 {
 					a.op.Return(a.output)
 				}
@@ -113,7 +112,7 @@ func concurrently(t *rapid.T, k kind, noting int) *check.History {
 	return h
 }
 
-func TestWhatARealObjectAnswersIsLegal(t *testing.T) {
+func TestResponsesOfARealObjectAreLegal(t *testing.T) {
 	for _, k := range kinds() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
@@ -130,7 +129,7 @@ func TestWhatARealObjectAnswersIsLegal(t *testing.T) {
 	}
 }
 
-func TestOneWrongAnswerIsFound(t *testing.T) {
+func TestOneWrongResponseIsFound(t *testing.T) {
 	for _, k := range kinds() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()

@@ -46,7 +46,7 @@ const importPath = "github.com/windtunnel/windtunnel/sim/mutate/mutants"
 // options holds the values of the flags.
 type options struct {
 	config    mutate.Config
-	dir       string // of the mutants, relative to the root
+	dir       string // the folder of the mutants, relative to the root
 	quick     bool
 	scenarios bool // leave out the mutants that a test must catch
 	refresh   bool

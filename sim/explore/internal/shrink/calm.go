@@ -17,8 +17,8 @@ const (
 	retryAbove  = 16 // retryCalmly applies to failures with more choices than this
 )
 
-// failCalmly replaces a failure with many delays by a calm one. Some failures do need their delays, so it leaves half
-// of the time to the later stages. A failure without faults is replaced only if it is very large.
+// failCalmly replaces a failure with many delays by a calm failure. Some failures do need their delays, so it leaves
+// half of the time to the later stages. A failure without faults is replaced only if it is very large.
 func (s *search) failCalmly() bool {
 	timing := len(s.best.where(func(e entry) bool { return e.stream.kind > seed }))
 	if timing <= calmAbove || !s.best.hasNemesis() && timing <= lateAbove {
@@ -86,7 +86,7 @@ type redrawn int
 
 const (
 	seedsRedrawn  redrawn = iota
-	faultsRedrawn         // when and where they happen
+	faultsRedrawn         // when and where faults happen
 	kindsRedrawn          // which kinds of faults are enabled
 	stallsRedrawn         // which tasks are late; ranks and latencies, which are most of the choices, stay the default
 )

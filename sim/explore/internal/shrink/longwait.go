@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// Limits of the search for a simple explanation: the number of runs at the end (longWaitRuns), and before single
-// choices are removed (earlyRuns), which is tried only with more than earlyAbove choices. Pairs of choices are
-// tried only with at most pairsBelow choices.
+// Limits of the search for one long wait that explains a failure. longWaitRuns is the number of runs at the end of
+// shrinking. earlyRuns is the number of runs before single choices are removed; these are made only with more than
+// earlyAbove choices. Pairs of choices are tried only with at most pairsBelow choices.
 const (
 	longWaitRuns = 600
 	earlyRuns    = 160
@@ -53,8 +53,8 @@ func (s *search) addLongWait(environment schedule, maxRuns int) bool {
 	return s.firstFailing(candidates) >= 0
 }
 
-// suspects returns the names of the streams that may be late: those that the failure still needs, and the task
-// that it names.
+// suspects returns the names of the streams whose delay may cause the failure: the streams that the failure still
+// needs, and the stream of the task that it names.
 func (s *search) suspects() []string {
 	var names []string
 	for _, group := range byStream(s.best.where(entry.isWait)) {

@@ -74,7 +74,7 @@ func (p *player) find(c choice.Choice) (int, bool) {
 	return part.begin + at, found
 }
 
-// usedChoices returns the choices that made a difference. Without the others the run is the same.
+// usedChoices returns the choices that made a difference. Removing all other choices leaves the run the same.
 func (p *player) usedChoices() schedule {
 	used := make(schedule, 0, len(p.schedule))
 	for i, e := range p.schedule {
@@ -90,7 +90,7 @@ func nameOf(s *choice.Stream) string { return s.Kind().String() + " " + s.Label(
 
 // questions describes the questions that a run asked in one stream.
 type questions struct {
-	name   string // of the stream, with its kind
+	name   string // the name of the stream, with its kind
 	count  uint64 // number of questions
 	answer int    // the largest possible answer
 	order  int    // position among the streams, by their first question
@@ -118,8 +118,8 @@ func (o *observer) Choose(c choice.Choice) int {
 	return o.player.Choose(c)
 }
 
-// similar returns the streams that have one of the given names, or a name that differs in one part at most: in
-// a run with other random numbers a job has another name, but does the same.
+// similar returns the streams that have one of the given names, or a name that differs in one part at most: in a run
+// with other random numbers, a job has another name but does the same work.
 func (o *observer) similar(names []string) []questions {
 	var found []questions
 	for name, q := range o.seen {

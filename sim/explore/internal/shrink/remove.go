@@ -52,13 +52,13 @@ func (s *search) remove(groups []schedule) {
 	}
 }
 
-// removeEach tries to remove the groups, size of them at a time, and returns those that are left.
+// removeEach tries to remove the groups, in chunks of size groups, and returns the groups that are left.
 func (s *search) removeEach(groups []schedule, size int) []schedule {
 	before := len(s.best)
 	chunks := slices.Collect(slices.Chunk(groups, size))
 	for at := 0; at < len(chunks) && !s.spent(); {
 		var candidates []schedule
-		var ends []int // for each candidate, the number of the chunk after the one that it lacks
+		var ends []int // for each candidate, the index of the chunk that follows its removed chunk
 		for ; at < len(chunks) && len(candidates) < s.Parallel; at++ {
 			if chunk := slices.Concat(chunks[at]...); slices.ContainsFunc(chunk, s.best.has) {
 				candidates = append(candidates, s.best.without(chunk))

@@ -28,8 +28,8 @@ type stream struct {
 	kind kind
 }
 
-// kind is the position of a kind of choice in the order of removal: the kinds that a reader most wants to be
-// rid of come first.
+// kind is the position of a kind of choice in the order of removal. The kinds that make a failure hardest to understand
+// are removed first.
 type kind uint8
 
 const (
@@ -202,8 +202,8 @@ func byStream(s schedule) []schedule { return groupBy(s, func(e entry) *stream {
 // single returns each choice as a group of its own.
 func single(s schedule) []schedule { return slices.Collect(slices.Chunk(s, 1)) }
 
-// episode identifies one disturbance: the streams "nemesis/cut/where" and "nemesis/cut/when" ask about the same
-// one with the same number.
+// episode identifies one fault: the streams "nemesis/cut/where" and "nemesis/cut/when" use the same question number for
+// the same fault.
 type episode struct {
 	subject string
 	n       uint64

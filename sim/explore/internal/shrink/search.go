@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore/internal/steps"
 )
 
-// Problem is a failing schedule, and the means to run other ones.
+// Problem is a failing schedule, and the functions that run other schedules.
 type Problem struct {
 	Choices map[string]int // non-default choices by key
 	Step    uint64         // step in which the run failed

@@ -13,7 +13,7 @@ import "github.com/windtunnel/windtunnel/sim/choice"
 type Switch struct {
 	first, second choice.Chooser
 	until, done   uint64
-	schedule      *choice.Schedule // of the current chooser; nil until it is asked for
+	schedule      *choice.Schedule // the current chooser's schedule; nil until it is asked for
 }
 
 var (
