@@ -10,7 +10,7 @@ import (
 // reports is the file from which `windtunnel test` reads what assertions have found. It is empty in other processes.
 var reports = os.Getenv("WINDTUNNEL_ASSERTIONS")
 
-// Always asserts that a condition is true at every call, and that at least one run reaches the call.
+// Always asserts that a condition is true at every call, and that at least one run reaches this call.
 func Always(condition bool, name string) {
 	if reports != "" {
 		report("Always", condition, name)
@@ -24,14 +24,14 @@ func Sometimes(condition bool, name string) {
 	}
 }
 
-// Reachable asserts that some run reaches the call.
+// Reachable asserts that some run reaches this call.
 func Reachable(name string) {
 	if reports != "" {
 		report("Reachable", true, name)
 	}
 }
 
-// Unreachable asserts that no run reaches the call.
+// Unreachable asserts that no run reaches this call.
 func Unreachable(name string) {
 	if reports != "" {
 		report("Unreachable", false, name)

@@ -10,7 +10,7 @@ import (
 // reports is the file from which `windtunnel test` reads what assertions have found. It is empty in other processes.
 var reports = os.Getenv("WINDTUNNEL_ASSERTIONS")
 
-// Always asserts that a condition is true at every call, and that at least one run reaches the call.
+// Always asserts that a condition is true at every call, and that at least one run reaches this call.
 func Always(condition bool, name string) {
 	if reports != "" {
 		report("Always", condition, name)
@@ -77,8 +77,9 @@ func hashOf(kind string, condition bool, name string) uint64 {
 	return hash
 }
 
-// reported has the hashes of what was reported. It has no lock, because a search runs one goroutine at a time. A lock
-// would be a point of the schedule, and would hide data races between the goroutines that assert.
+// reported is a hash set of the assertion outcomes that were already reported. It has no lock, because a search runs
+// one goroutine at a time. A lock would be a scheduling point, and would hide data races between the goroutines that
+// assert.
 var reported [1 << 13]uint64
 
 // maxProbes is the number of slots of reported that are tried for a hash. An assertion whose hash finds no free slot is
