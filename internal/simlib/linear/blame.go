@@ -41,7 +41,9 @@ func (c subhistory) contradiction(candidates []any) *Contradiction {
 	}
 	found := &Contradiction{Operation: c.subject, With: indices(minimal.operations)}
 	for _, answer := range minimal.right {
-		found.Right = append(found.Right, outputText(answer))
+		if text := outputText(answer); !slices.Contains(found.Right, text) { // Different outputs may print alike.
+			found.Right = append(found.Right, text)
+		}
 	}
 	return found
 }
