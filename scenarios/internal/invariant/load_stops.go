@@ -43,7 +43,7 @@ func (c *loadStops) End() error {
 			if !t.Aborts || x.Stalls { // A stall of the generator may explain the figure.
 				continue
 			}
-			if crossed := seen.crossedAt(t, true); crossed > 0 {
+			if crossed := seen.crossedAt(t, seen.measured(t), true); crossed > 0 {
 				if err := x.checkStop(seen.last, crossed, stopsWithin); err != nil {
 					return fmt.Errorf("job %s, after %q was crossed at the target, %w", x.job, t, err)
 				}

@@ -153,10 +153,8 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, requests []*Requ
 	case r != nil && truth != unmeasured && (r.Low > truth.high*(1+1e-9) || r.Top() < truth.low*(1-1e-9)):
 		return fmt.Errorf("%q has the range %.4g to %.4g, and the target has had %v", t, r.Low, r.Top(), truth)
 	case x.isAbortedBy(line): // Its verdict is that of the time of the abort.
-		// The results of only some workers may have a worse share or quantile than all, but no more errors.
-		isByPart := line.Undecided && t.Figure.Kind != threshold.Errors
-		isByLoss := x.MayLose && (line.Undecided || x.file.Settings.AcceptLost)
-		if !isByPart && !isByLoss && seen.crossedAt(t, false) == 0 {
+		mayLack := x.MayLose && (line.Undecided || x.file.Settings.AcceptLost)
+		if !mayLack && !seen.explainsAbort(t, requests, line.Undecided) {
 			return fmt.Errorf("%q has aborted it with %s, and was never crossed at the target", t, line.Seen)
 		}
 	case r == nil && !line.Undecided && !line.Unmeasured:
@@ -258,11 +256,20 @@ func (x *exit) checkCompared(seen *targetLog) error {
 	return nil
 }
 
+// explainsAbort reports whether a threshold was possibly crossed at the target. An abort cannot wait for the results of
+// all workers, so the requests of one attempt suffice for an abort that leaves the threshold undecided.
+func (l *targetLog) explainsAbort(t generate.Threshold, requests []*Request, undecided bool) bool {
+	return l.crossedAt(t, requests, false) > 0 || undecided && slices.ContainsFunc(l.attempts, func(e Executed) bool {
+		own := slices.DeleteFunc(slices.Clone(requests), func(r *Request) bool { return r.Stream != e.Stream })
+		return l.crossedAt(t, own, false) > 0
+	})
+}
+
 // crossedAt returns when an aborting threshold was first possibly crossed at the target, or since when it has certainly
 // stayed crossed; 0: never. The command checks it every second, so it may or may not see a crossing of a moment.
-func (l *targetLog) crossedAt(t generate.Threshold, certainly bool) (since time.Duration) {
+func (l *targetLog) crossedAt(t generate.Threshold, all []*Request, certainly bool) (since time.Duration) {
 	step := 500 * time.Millisecond
-	from, all := l.first+l.file.WarmUp+generate.AbortAfter, l.measured(t)
+	from := l.first + l.file.WarmUp + generate.AbortAfter
 	if !certainly {
 		from, step = from-l.file.Window-step, 5*time.Millisecond
 	}
