@@ -91,3 +91,9 @@ func TestATestThatSleepsUsesUpItsLimit(t *testing.T) {
 	require.Error(t, err)
 	require.True(t, ended.TimedOut)
 }
+
+func TestATestPassesAlthoughAChildKeepsItsOutputOpen(t *testing.T) {
+	need.Program(t, "sleep")
+	_, err := Test{Binary: "/bin/sh", Args: []string{"-c", "sleep 600 &"}, Output: io.Discard}.Run(t.Context())
+	require.NoError(t, err)
+}

@@ -2,6 +2,7 @@ package group
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -67,6 +68,9 @@ func (t Test) Run(ctx context.Context) (_ Ended, err error) {
 			t.Started(command.Process)
 		}
 	})
+	if errors.Is(err, exec.ErrWaitDelay) { // The process has exited with 0.
+		err = nil
+	}
 	timedOut := err != nil && limited.Err() != nil && ctx.Err() == nil
 	return Ended{State: command.ProcessState, TimedOut: timedOut}, err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
@@ -79,4 +80,15 @@ func TestRealSocketsReachChildrenAndNothingElse(t *testing.T) {
 		run.Env = []string{"STRANGER=" + stranger}
 		require.Equal(t, []string{"refused " + stranger}, pass(t, run, "TestSendsToStranger").Notes)
 	}
+}
+
+// A busy machine has the same effect: the output is not read within the time that Start waits for it.
+func TestARunPassesAlthoughAChildKeepsItsOutputOpen(t *testing.T) {
+	need.Program(t, "sleep")
+	run := overlay.Run{Binary: "/bin/sh", Timeout: time.Minute, Prepare: func(test *exec.Cmd) {
+		test.Args = []string{"sh", "-c", "sleep 600 &"}
+	}}
+	result, err := run.Start(t.Context())
+	require.NoError(t, err)
+	require.True(t, result.Passed, "%s", result.Output)
 }

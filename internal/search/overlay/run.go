@@ -323,8 +323,11 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if ctx.Err() != nil {
 		return Result{}, ctx.Err()
 	}
+	if errors.Is(err, exec.ErrWaitDelay) { // The process has exited with 0.
+		err = nil
+	}
 	var exited *exec.ExitError
-	if err != nil && !errors.As(err, &exited) && !errors.Is(err, exec.ErrWaitDelay) && limited.Err() == nil {
+	if err != nil && !errors.As(err, &exited) && limited.Err() == nil {
 		return Result{}, err
 	}
 	result.Passed, result.TimedOut, result.Output = err == nil, limited.Err() != nil, output.Bytes()
