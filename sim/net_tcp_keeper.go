@@ -133,6 +133,7 @@ func (e *endpoint) Redial(to core.Address) {
 		return
 	}
 	e.net.world.touch(touchedNetwork)
+	e.order.RetryFailed()
 	if side := e.connectionTo(to); side != nil {
 		side.giveUp("closes a connection to dial again")
 	}

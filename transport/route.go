@@ -161,6 +161,7 @@ func (e *endpoint) suggest(to core.Address, found string) {
 
 // Redial implements peers.Redialer.
 func (e *endpoint) Redial(to core.Address) {
+	e.dialer.RetryFailed()
 	e.mu.RLock()
 	c := e.find(to)
 	e.mu.RUnlock()

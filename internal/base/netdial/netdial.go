@@ -86,6 +86,13 @@ func (d *Dialer) Dial(ctx context.Context, addresses []string, connect Connect) 
 	return socket, nil
 }
 
+// RetryFailed calls [peers.Addresses.RetryFailed].
+func (d *Dialer) RetryFailed() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.addresses.RetryFailed()
+}
+
 var errOvertaken = errors.New("no response in time")
 
 // race tries at least one address, in order, and returns the first connection, or nil. The next attempt begins when one

@@ -71,5 +71,13 @@ func (a *Addresses) Record(address string, connected bool, now time.Duration) {
 	a.known[address] = state
 }
 
+// RetryFailed lets the addresses that have failed take their turns again. Call it if an address that works is of no use,
+// such as the address of a standby: the leader may be behind an address that has failed only for a moment.
+func (a *Addresses) RetryFailed() {
+	for address, state := range a.known { //simvet:allow the order has no effect
+		a.known[address] = addressState{lastUse: state.lastUse}
+	}
+}
+
 // SameFamily reports whether two addresses have the same IP version.
 func SameFamily(x, y string) bool { return strings.HasPrefix(x, "[") == strings.HasPrefix(y, "[") }

@@ -82,6 +82,9 @@ func TestAFailedAddressIsRetriedByOneDial(t *testing.T) {
 	require.Equal(t, "abbb", firsts(avoidFor))
 	a.Record("a", true, avoidFor)
 	require.Equal(t, "baba", firsts(avoidFor))
+	a.Record("a", false, avoidFor)
+	a.RetryFailed()
+	require.Equal(t, "baba", firsts(avoidFor))
 }
 
 func TestAHostNameDoesNotProveThatAProcessHasEnded(t *testing.T) {
