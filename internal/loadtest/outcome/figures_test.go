@@ -160,7 +160,8 @@ func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 	aborted := abortedByErrors(thresholds)
 	e.Result.State, e.Aborted = protocol.JobCancelled, &aborted
 	for late, want := range []int{exitcode.Failed, exitcode.Unreliable} {
-		e.Result.LateEntries = uint64(late)
+		e.Result.LateEntries++
+		e.Result.Lateness.Add(time.Duration(late+1) * time.Second)
 		e.Judge(thresholds)
 		require.Equal(t, want, e.ExitCode())
 		require.Equal(t, results.RangeOf(0.125, 1), e.Thresholds[len(e.Thresholds)-1].Range, "at the end and the abort")

@@ -131,7 +131,8 @@ func TestLateResultsDoNotExcuseRequestsThatStillHang(t *testing.T) {
 				s.Outcome = stats.Interrupted
 			}
 		})
-		e.Result.State, e.Result.LateEntries = protocol.JobCancelled, 1
+		e.Result.State = protocol.JobCancelled
+		e.Result.Lateness.Add(2 * time.Second)
 		e.Aborted = &results.Threshold{Name: "p95", Limit: "< 1s", Crossed: true, InFlight: true}
 		require.Equal(t, want, judgedBy(t, e, "p95 < 1s or abort").ExitCode(), hanging)
 	}

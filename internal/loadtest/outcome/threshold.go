@@ -75,7 +75,9 @@ func (e *Ending) Judge(t threshold.Set) {
 // abortOf returns the threshold that aborted the job, with its figure at the abort. If results were late or missing,
 // or the load generator stalled, that figure may lack requests, so the result must confirm it.
 func (e *Ending) abortOf(p *part) results.Threshold {
-	aborted, wereLate := *e.Aborted, e.Result.LateEntries > 0 || e.ByInterim
+	// A window may close early, before a workflow begins in it. An entry that the gate would otherwise have waited for
+	// does not count as late here.
+	aborted, wereLate := *e.Aborted, e.Result.Lateness.Max() > stats.DefaultConfig().ClosingTolerance || e.ByInterim
 	if aborted.InFlight { // The abort has interrupted the hanging requests, so the final response times lack them.
 		times := repeated(time.Duration(p.condition.Limit*(1+2*stats.RelativeError)), p.Counts.Interrupted)
 		times.Merge(p.Times)
