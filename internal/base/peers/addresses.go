@@ -71,10 +71,10 @@ func (a *Addresses) Record(address string, connected bool, now time.Duration) {
 	a.known[address] = state
 }
 
-// RetryFailed lets the addresses that have failed take their turns again. Call it if an address that works is of no use,
+// RetryFailed lets the addresses that have failed take their turns again. Call it if a working address is of no use,
 // such as the address of a standby: the leader may be behind an address that has failed only for a moment.
 func (a *Addresses) RetryFailed() {
-	for address, state := range a.known { //simvet:allow the order has no effect
+	for address, state := range a.known {
 		a.known[address] = addressState{lastUse: state.lastUse}
 	}
 }
