@@ -157,8 +157,8 @@ func (l *targetLog) ofResponses(t generate.Threshold, requests []*Request) bound
 		if r.Outcome != stats.OK {
 			errors++
 		}
-		if r.Status == 0 && r.Takes < time.Second && r.Outcome != stats.Interrupted {
-			continue // A quick failure without a response has no response time.
+		if r.Status == 0 && r.Takes+r.Unread < time.Second && r.Outcome != stats.Interrupted {
+			continue // A failure without a response has no response time if the worker sees it quickly.
 		}
 		// A delay beyond send_lag_p99 and a stall beyond a window must decide no threshold.
 		own := r.Takes
