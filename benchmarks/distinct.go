@@ -22,7 +22,7 @@ const (
 
 // measureDistinct judges the histories of a register and of a queue whose written values differ, beside porcupine.
 func measureDistinct(s settings) (figures []figure, err error) {
-	length := min(historyLong, int(s.slice/time.Microsecond)) // shorter only in a very short turn
+	length := min(historyLong, int(s.slice/time.Microsecond)) // shorter only if the flag -slice is very small
 	for _, object := range []struct {
 		name    string
 		model   porcupine.Model

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-func TestAUserWhoFailsIsNoFasterThanTheOthers(t *testing.T) {
+func TestAFailingUserIteratesNoFasterThanASuccessfulUser(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tally load.Tally
 		var counted stats.Tally

@@ -135,7 +135,7 @@ func journey(paths []string, onlyFirstFails bool) (text string, f Function) {
 	}
 }
 
-func TestAFunctionHasTheFiguresOfAJobFile(t *testing.T) {
+func TestAFunctionGivesTheSameStatisticsAsAnEquivalentJobFile(t *testing.T) {
 	plain, closed := httptest.NewServer(http.HandlerFunc(misbehave)), httptest.NewServer(nil)
 	defer plain.Close()
 	closed.Close()

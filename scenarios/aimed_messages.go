@@ -13,9 +13,9 @@ import (
 )
 
 // aimAtMessages injects each of the aimer's faults while a message is in transit, and loses or delays that message.
-// Only the first message of each kind since the last fault is a candidate. So a rare kind, such as an adoption, is hit
-// as often as a heartbeat. A kind that first appears after a fault is hit more often, because it belongs to the
-// recovery.
+// Only the first message of each kind since the last fault is a candidate. So a rare kind, such as the request that a
+// new manager adopt running load, is hit as often as a heartbeat. A kind that first appears after a fault is hit more
+// often, because it belongs to the recovery.
 func (a *aimer) aimAtMessages() {
 	// seenBy maps each kind of message to the number, from 1, of the latest fault for which it was a candidate.
 	kinds, seenBy := invariant.MessageKinds{}, map[string]int{}

@@ -17,7 +17,7 @@ const (
 	// state.
 	asNew    = "as new"
 	wasAsNew = "the cluster was as new"
-	// asNewRetention is longer than the faults of a burst last.
+	// asNewRetention is longer than a burst of faults at call sites lasts (see generated_sites.go).
 	asNewRetention = 12 * time.Second
 )
 

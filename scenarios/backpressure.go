@@ -19,9 +19,9 @@ func backpressureLevels() []*Scenario {
 	return []*Scenario{staleLevel(), withheldProgress(), slowMerger()}
 }
 
-// staleLevel finds the known bugs F4-* (see testdata/mutants). The pressure on each manager is drawn as a sequence of
-// phases, each a number of readings. A manager reads it with every report and heartbeat, so levels change at any
-// moment of a push's wait.
+// staleLevel finds the known bugs F4-* (see testdata/mutants). The pressure on each manager, which is how full it is,
+// is drawn as a sequence of phases, each of which lasts for a number of readings. A manager reads it with every report
+// and heartbeat, so levels change at any moment of a push's wait.
 func staleLevel() *Scenario {
 	return &Scenario{
 		ID: "stale-level", Family: "backpressure",

@@ -42,7 +42,7 @@ func TestACancelMayWaitForAHalfOpenConnection(t *testing.T) {
 	require.Greater(t, took, 4*time.Second, "the connection has delayed the cancel")
 }
 
-func TestALossLongAfterTheLastFaultIsNotExcused(t *testing.T) {
+func TestACancelLostLongAfterTheLastFaultBreaksAnInvariant(t *testing.T) {
 	_, failure := cancelWhileHalfOpen(30 * time.Second) // The cluster must have settled after 28 s.
 	require.NotNil(t, failure)
 	require.Equal(t, invariant.OneOutcome, failure.Key)

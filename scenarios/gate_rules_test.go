@@ -29,7 +29,7 @@ func stateOf(s *Stage, path ...string) reflect.Value {
 	return v
 }
 
-func TestTheRulesOfTheGateFailUnderTheirReleasedKeys(t *testing.T) {
+func TestBrokenRulesOfTheGateKeepTheFailureKeysOfEarlierReleases(t *testing.T) {
 	mustFail(t, invariant.Bounded, "no more jobs", func(s *Stage, env core.Env, c *client.Client, _ string) {
 		stateOf(s, "rules", "config", "ActiveJobs").SetInt(1)
 		s.mustSubmit(env, c, s.job("second", 2, time.Second))

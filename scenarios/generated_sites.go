@@ -15,8 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// These scenarios script no race. For a moment of each run, the simulator delays and refuses calls at any site of any
-// role, and lets changes of the cluster overtake them. The calm time afterwards shows what has gone wrong.
+// These scenarios script no race. For a short time in each run, the burst, the simulator delays and refuses calls at
+// any call site of any role, and lets changes of the cluster, such as a crash, overtake them. The calm time afterwards
+// shows what has gone wrong.
 
 const (
 	siteDelay  = 1200 * time.Millisecond // longer than the timeout of a call and its retry

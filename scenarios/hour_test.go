@@ -24,7 +24,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// aRound is the duration of a round. Everything that starts in a round has ended, and is forgotten, by its end.
+// aRound is the duration of a round, the sequence of jobs and faults that these tests repeat. Everything that starts in
+// a round has ended, and is forgotten, by its end.
 const aRound = time.Minute
 
 // hour is a cluster on which jobs of all kinds run, round after round, while nodes and clients leave and return.

@@ -51,7 +51,7 @@ func FromIncident(name string, data []byte) (*Scenario, error) {
 	}, nil
 }
 
-// incidentRun is one run of an incident's script.
+// incidentRun is one run of an incident's script: the cluster, job and faults that were derived from a real job.
 type incidentRun struct {
 	aimer
 	script *incidents.Script

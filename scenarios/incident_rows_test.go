@@ -255,7 +255,7 @@ func documentedOutages() []outage {
 	return slices.Concat(workerOutages(), managerOutages(), gateOutages())
 }
 
-func TestEachRowOfWhenSomethingFailsHasAnOutage(t *testing.T) {
+func TestEachRowOfTheManualsFailureTableHasATestedOutage(t *testing.T) {
 	page, err := os.ReadFile("../docs/operating/outages.md")
 	require.NoError(t, err)
 	_, section, found := strings.Cut(string(page), "\n## When something fails\n")

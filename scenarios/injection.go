@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// injection is a fault, or a piece of it, that is being injected.
+// injection is a fault that is being injected, or one piece of a fault that stops and then returns.
 type injection struct {
 	*Stage
 	fault

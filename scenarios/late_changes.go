@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// changeDuringFailover raises a job's rate at about the time when the manager that must forward the change crashes.
+// changeDuringFailover raises a job's rate at about the time of a crash of the manager that must forward the change.
 func changeDuringFailover() *Scenario {
 	return &Scenario{
 		ID: "change-during-failover", Family: "changes of the load", InWorld: true,

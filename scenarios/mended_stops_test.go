@@ -12,7 +12,7 @@ import (
 
 // A manager disconnects from each standby gate that refuses its heartbeat. It also learns of stops over that
 // connection.
-func TestAStopPassesGatesThatShareANameWhileNoneLeads(t *testing.T) {
+func TestLoadStopsWhileNoneOfTheGatesBehindOneNameLeads(t *testing.T) {
 	for _, oneWay := range []time.Duration{30, 75, 150} {
 		chooser := choice.NewReplayer(map[string]int{"config draw the gates share a name 0": 1}, nil)
 		o, u := playPlan(check.Settings{Chooser: chooser}, 32, func(p *runPlan) {

@@ -118,7 +118,7 @@ func TestAGateThatShutsDownAcceptsTheRetryOfASubmission(t *testing.T) {
 	})
 }
 
-func TestASecondCloseSparesTheNextSession(t *testing.T) {
+func TestClosingASessionTwiceLeavesTheNextSessionOpen(t *testing.T) {
 	mustCostNothing(t, Shape{Clients: 2}, 4*time.Second, func(m mildCase) {
 		m.Client(1, func(env core.Env, c *client.Client) {
 			old := m.attach(c, m.session.Job(), 0)

@@ -94,7 +94,7 @@ func (h *history) expected() invariant.Expected {
 	return x
 }
 
-// episode is a sequence of outages that leave the cluster no time to recover.
+// episode is a sequence of outages so close together that the cluster has no time to recover between them.
 type episode struct {
 	outages []interval
 	until   time.Duration

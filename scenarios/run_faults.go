@@ -76,7 +76,7 @@ type faultKind struct {
 
 	needsLedger, needsGates bool
 	movesClock              bool // the fault needs fault.clock
-	isWhole                 bool // the fault cannot pause and return
+	isWhole                 bool // the fault cannot be split into pieces
 }
 
 func (k faultKind) String() string { return string(k.name) }

@@ -48,8 +48,8 @@ type limit struct {
 	value     float64
 	// margin is how much of the limit the recovery needs. It is 0 for a limit that costs nothing when it is exceeded.
 	margin float64
-	// set configures the limit. It is called with value if the limit is in force, and with wide in runs that approach
-	// another limit. If set is nil, the setting keeps its default, which equals value.
+	// set configures the limit. It is called with value if the limit is in force, and with the large constant wide in
+	// runs that approach another limit. If set is nil, the setting keeps its default, which equals value.
 	set func(s *settings, d time.Duration)
 }
 

@@ -31,7 +31,7 @@ var notLimits = map[string]string{
 	"it is a choice":                        `gate.SharedJobs job.Priority job.LostWorkers job.WarmUp`,
 }
 
-func TestEachSettingIsALimitOrSaysWhyNot(t *testing.T) {
+func TestEachSettingIsInLimitsOrHasAReasonInNotLimits(t *testing.T) {
 	var listed []string
 	for _, l := range limits() {
 		listed = append(listed, strings.Fields(l.fields)...)

@@ -51,7 +51,7 @@ const (
 	largeData      feature = "large data"
 	otherJob       feature = "another job"
 	blockedOutput  feature = "blocked output"
-	firstLogin     feature = "a workflow that logs in" // only with any keys
+	firstLogin     feature = "a workflow that logs in" // only if Widen draws the job file
 )
 
 func features() []feature {

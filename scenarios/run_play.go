@@ -206,7 +206,7 @@ func (u *userRun) play(env core.Env, c *client.Client) {
 	u.derive()
 	exit()
 	if !u.history.gaveUp {
-		u.sleep(env, time.Second/2) // lets the witness's callbacks run
+		u.sleep(env, time.Second/2) // lets the session's callbacks run
 	}
 	followed.Session.Close()
 	switch {

@@ -100,7 +100,7 @@ func generatedJobFiles() *Scenario {
 		users := []generate.Model{generate.Users, generate.Spike}
 		late := outage("a late worker", workerPause, nil, 0)
 		late.anchor, late.odds = atOpening, map[feature]int{sequel: 1, oneWorkerEach: 0, largeData: 0, otherJob: 0}
-		lateUsers := late // They are later than their last iterations may last.
+		lateUsers := late // The users start later than their last iterations may last.
 		lateUsers.name, lateUsers.models, lateUsers.lengths = "late users", users, []float64{11}
 		stuck := outage("a stuck workflow", workerPause, []generate.Model{generate.ConstantRate})
 		stuck.odds = map[feature]int{twin: 1, oneWorkerEach: 1, twoDatacenters: 0, sequel: 0, largeData: 0, otherJob: 0}

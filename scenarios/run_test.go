@@ -202,7 +202,7 @@ func TestASuccessorRepeatsNoLoadAfterASuspensionOfTheGate(t *testing.T) {
 }
 
 // The only worker that sees the target fail is given up, and then reports what it has sent.
-func TestResponsesThatAreInNoFigureCostTheVerdict(t *testing.T) {
+func TestARunHasNoVerdictIfItsStatisticsLackReportedResponses(t *testing.T) {
 	require.Equal(t, 4, mustPlayPlan(t, 4, func(p *runPlan) {
 		p.target.Stalls = []load.Stall{{For: time.Hour}}
 		p.faults = []fault{faultAt(workerStall, 0.1, 17.5)}

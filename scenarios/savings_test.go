@@ -46,14 +46,14 @@ func TestARunEndsAtRest(t *testing.T) {
 	}
 }
 
-func TestARunThatMayEndAtRestFindsResidue(t *testing.T) {
+func TestARunThatMayEndEarlyStillFindsAJobThatIsNeverForgotten(t *testing.T) {
 	keeps := func(_ *Stage, _ int, c *manager.Config) { c.Retention = time.Hour }
 	outcome := runOneJob(Scenario{saves: idleTail, Shape: Shape{Manager: keeps}}, func(*Stage) {})
 	require.NotNil(t, outcome.Failure)
 	assert.Equal(t, invariant.NoResidue, outcome.Failure.Key)
 }
 
-func TestSomeRunsHaveEachPartInFull(t *testing.T) {
+func TestEachPartThatRunsMayLeaveOutIsKeptInSomeRuns(t *testing.T) {
 	for _, id := range []string{"one", "another"} {
 		runs := map[string]int{}
 		for seed := range uint64(1000) {

@@ -160,8 +160,8 @@ func (s *Stage) job(name string, rate uint64, duration time.Duration) protocol.J
 	return spec
 }
 
-// submit submits a job, and follows it as a witness. The key is the job's name, so that each script's jobs have
-// their own keys.
+// submit submits a job, and follows it as a witness: a session whose totals the invariants compare with the truth. The
+// idempotency key is the job's name, so that each script's jobs have their own keys.
 func (s *Stage) submit(env core.Env, c *client.Client, spec protocol.JobSpec) (*client.Session, error) {
 	job, err := s.audit.Register(env, c, spec)
 	if err != nil {

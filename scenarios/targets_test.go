@@ -24,7 +24,7 @@ import (
 
 // impossible lists the events that can never happen during a call, keyed by the calling function and the callee.
 var impossible = map[string][]intercept.Event{
-	// These run only after the stop. The client's context ends after that wait.
+	// These calls run only after the node's stop. The client's context ends only after its Wait.
 	"client.leave Wait":    {intercept.Stop, intercept.Cancellation},
 	"gate.run Wait":        {intercept.Stop},
 	"gate.leave Sleep":     {intercept.Stop},
@@ -40,7 +40,7 @@ var impossible = map[string][]intercept.Event{
 	"manager.sendStops Notify":       {intercept.Cancellation, intercept.Timeout},
 	// This only reads a value of its context.
 	"client.StatusWithIncident WantsInterim": {intercept.Stop, intercept.Cancellation, intercept.Timeout},
-	// This needs managers with one name for all gates, which only the generated runs have.
+	// This call needs a cluster in which one name resolves to all gates, which only the generated runs have.
 	"manager.leaveStandby Wait": {intercept.Stop, intercept.Cancellation, intercept.Timeout},
 	// This needs a ledger that a later version has written. The tests of package gate have one.
 	"gate.stopUnreadable Go": {intercept.Stop},

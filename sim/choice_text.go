@@ -14,7 +14,7 @@ import (
 // Choices returns the non-default choices of a run that keeps its trace, in the order in which they were made.
 func (w *World) Choices() []trace.Choice { return w.trace.Choices() }
 
-// describeChoice keeps a description of the answer to a stream's last question, unless it is the default answer.
+// describeChoice keeps a description of the latest choice of a stream, unless it got the default answer.
 func (w *World) describeChoice(s *choice.Stream, answer int, at time.Duration, lane, text string) {
 	if answer == 0 || s.Draws() == 0 {
 		return

@@ -12,7 +12,7 @@ type codeStacks struct {
 // maxFrames bounds a stack; most of the innermost frames are the World's own.
 const maxFrames = 48
 
-// record keeps the stack of the code that schedules a ticket.
+// record keeps the stack of the code that schedules a ticket, which stands for a step or a callback.
 func (o *codeStacks) record(t *ticket) {
 	if o != nil {
 		o.stacks[t] = o.stack()

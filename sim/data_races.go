@@ -46,7 +46,7 @@ type origin struct {
 	task       *task
 	parent     *origin // nil for a boot or workload task
 	step       uint64
-	byTestCode bool // a script (see isScript) has started the task, in a file of Config.IsTestCode
+	byTestCode bool // the task was started in a file of Config.IsTestCode, by a task of the test (see isScript)
 }
 
 func newRaceWatch(w *World) *raceWatch {

@@ -26,7 +26,7 @@ func (r *raceWatch) judgeReports() {
 	if err != nil {
 		r.cannotDetect(err)
 	}
-	isExcused := false // a script may have been handed a value earlier in this step
+	isExcused := false // a task of the test may have been handed a value earlier in this step
 	for _, report := range reports {
 		earlier, later := r.accessOf(report.Accesses[0]), r.accessOf(report.Accesses[1])
 		switch {

@@ -60,7 +60,8 @@ func inBoth(f func(*World, core.Env)) handOver {
 	return func(w *World, env core.Env) (_, _ func()) { return func() { f(w, env) }, func() { f(w, env) } }
 }
 
-// inMode returns a chooser that selects a mode, and leaves all other choices to next, which may be nil.
+// inMode returns a chooser that selects a mode of race detection, and leaves all other choices to next, which may be
+// nil.
 func inMode(mode settings.RaceMode, next choice.Chooser) choice.Chooser {
 	return choice.NewReplayer(map[string]int{"config " + settings.RaceModeLabel + " 0": int(mode)}, next)
 }
@@ -115,7 +116,7 @@ func cancelling(isChild bool, notice func(context.Context, core.Env)) handOver {
 	}
 }
 
-func TestDataRacesRespectTheOrdersOfProduction(t *testing.T) {
+func TestAccessesThatProductionSynchronizesAreNoDataRace(t *testing.T) {
 	needDetector(t)
 	orders := map[string]handOver{
 		"Locker":     func(_ *World, env core.Env) (_, _ func()) { return locking(env.NewLocker()) },
@@ -217,7 +218,7 @@ func TestDataRacesOfAHarnessInTheCodeUnderTestAreFound(t *testing.T) {
 	}
 }
 
-func TestDataRacesSpareWhatAHarnessHandsOver(t *testing.T) {
+func TestValuesThatTestCodeHandsOverAreNoDataRace(t *testing.T) {
 	needDetector(t)
 	var handed *choice.Stream
 	passed := make(chan *choice.Stream, 1)
@@ -270,7 +271,7 @@ func TestDataRacesOfANodeAreFoundAfterAHarnessHasSharedMemory(t *testing.T) {
 	}
 }
 
-func TestDataRacesSpareCrashesAndCallsOfTheWorld(t *testing.T) {
+func TestCrashesAndCallsOfTheWorldAreNoDataRace(t *testing.T) {
 	needDetector(t)
 	for _, unwinds := range []bool{false, true} {
 		w, stored := NewWorld(Config{DataRaces: true, UnwindCrashed: unwinds}), 0

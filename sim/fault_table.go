@@ -14,7 +14,7 @@ type faultRow struct {
 	onNode       func(n *nemesis, e *episode, node *Node)
 
 	namedOnly bool // the kind affects only nodes that the scenario names
-	aimed     bool // its episodes may be brought forward to calls: see aimer
+	aimed     bool // its episodes may begin early, at a send or a disk call of a node: see aimer
 	datagrams bool // the kind affects only what is sent over "udp"
 }
 

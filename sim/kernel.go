@@ -9,11 +9,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// This file is the interface of the kernel to the rest of the package: network and faults.
+// This file is the interface of the kernel, the World's scheduler, to the rest of the package: network and faults.
 //
 // The kernel calls newNetwork, network.listen and, when a node has crashed or exited, network.nodeDown.
 //
-// Everything runs on the World's one thread. Callbacks run between tasks, and must not block.
+// Everything runs on the World's one thread. Callbacks run between tasks, and must not block. A ticket is the handle by
+// which a callback or a task is scheduled.
 
 // scheduleAt schedules a callback at a virtual time, or now if that has passed. Of the items that are due at the
 // same time, the one with the lowest rank runs first, then the one scheduled first. The ticket, whose callback
@@ -50,7 +51,7 @@ func (w *World) after(d time.Duration, rank uint16, f func()) *ticket {
 	return t
 }
 
-// choose asks a stream's next question. weights, if not nil, has one entry per alternative.
+// choose makes the next choice of a stream. weights, if not nil, has one entry per alternative.
 func (w *World) choose(s *choice.Stream, alternatives int, weights []uint32) int {
 	return s.Ask(w.chooser, alternatives, weights)
 }

@@ -84,6 +84,7 @@ func TestCrashesFallAfterSends(t *testing.T) {
 	require.Greater(t, counts[text], 5)
 }
 
+// Aiming makes an episode begin before its drawn time, at a send or a disk call of a node.
 func TestAimingKeepsTheDrawnEpisodesAndTheirBounds(t *testing.T) {
 	faults := Faults{Kinds: []FaultKind{FaultCrash, FaultPowerCut, FaultFailingDisk}, Intensity: 6}
 	isAim := func(c choice.Choice) bool { return strings.HasSuffix(c.Stream.Label(), "/at") }

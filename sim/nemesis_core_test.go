@@ -29,6 +29,7 @@ func afterwards(t *testing.T, w *World, faults Faults, look func()) {
 	require.True(t, looked)
 }
 
+// The core is the set of nodes that survive FaultCore.
 func TestCoreIsUpAndConnectedAndTheOthersAreLost(t *testing.T) {
 	lost, ways, remains := map[int]int{}, map[string]int{}, map[string]int{}
 	const seeds = 30
@@ -69,7 +70,7 @@ func TestCoreIsUpAndConnectedAndTheOthersAreLost(t *testing.T) {
 	}
 }
 
-func TestWhatCrashedForGoodIsAmongTheLost(t *testing.T) {
+func TestANodeThatCrashedForGoodCountsAsLostForFaultCore(t *testing.T) {
 	w := NewWorld(Config{Stalls: Quiet()})
 	for _, name := range coreMembers {
 		w.AddNode(name, asleep)

@@ -11,7 +11,7 @@ import (
 type episode struct {
 	kind       FaultKind
 	strength   int // 0 to strengths-1
-	slot       int // the slot of its kind, from 0
+	slot       int // the time is divided into slots for each kind; the number of this episode's slot, from 0
 	where      int // 0 to places-1: selects what it affects
 	side       int // 0 to sides-1: selects the direction
 	begin, end time.Duration

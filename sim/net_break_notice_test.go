@@ -81,7 +81,7 @@ func TestAPausedNodeDoesNotRespondToADial(t *testing.T) {
 	require.Equal(t, []string{"y"}, texts(received))
 }
 
-func TestNewBandwidthHoldsForWhatIsUnderTransmission(t *testing.T) {
+func TestNewBandwidthAppliesToThePacketInTransmission(t *testing.T) {
 	config := fixedLatency()
 	config.Link.Bandwidth = 1000
 	w := fixedNet(1, config)
@@ -97,7 +97,7 @@ func TestNewBandwidthHoldsForWhatIsUnderTransmission(t *testing.T) {
 	require.Equal(t, 6*time.Second, received[1].at-began)
 }
 
-func TestBytesAreInTheHash(t *testing.T) {
+func TestMessageBytesAreInTheTraceHash(t *testing.T) {
 	hashOf := func(text string) uint64 {
 		w := fixedNet(1, fixedLatency())
 		overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
@@ -219,7 +219,7 @@ func TestNewLoopbackConnectionIsNotOvertakenByTheOld(t *testing.T) {
 	require.Equal(t, []string{"new"}, texts(received))
 }
 
-func TestTwoWhoDialEachOtherAtOnceKeepBothConnections(t *testing.T) {
+func TestNodesThatDialEachOtherAtOnceKeepBothConnections(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	var a, b []got
 	w.AddNode("a", sink(w, "tcp", &a))

@@ -7,10 +7,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// conn is one side of a connection. What is sent at an end travels over its link to the other end.
+// conn is one side of a connection. What is sent at an end travels over its link to the other end. A side is attached
+// once it is registered with its endpoint.
 //
-// A connection breaks at one moment (broken), but each side notices it at a different time (noticed). Until
-// then the side considers the connection open, and what it sends is lost: the connection is half-open.
+// A connection breaks at one moment (broken), but each side notices it at a different time (noticed). Until then the
+// side considers the connection open, and what it sends is lost: the connection is half-open.
 type conn struct {
 	endpoint *endpoint
 	other    *conn

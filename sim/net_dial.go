@@ -42,7 +42,8 @@ func (e *endpoint) dialAndWait(t *task, ctx context.Context, to core.Address) er
 	return d.err
 }
 
-// dial returns the dial of an address that is in progress, or begins one. A suggested host replaces the lookup.
+// dial returns the dial of an address that is in progress, or begins one. If suggested is set, the dial goes to that
+// host without a DNS lookup.
 func (e *endpoint) dial(to core.Address, suggested *host) *dial {
 	if d := e.dials[to]; d != nil {
 		return d

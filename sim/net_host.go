@@ -136,8 +136,8 @@ func (n *network) hostsOf(name string, dead int) (hosts []*host) {
 	return hosts
 }
 
-// Place implements peers.Placer. On a realistic network all machines are clones, with one host name and one address to
-// listen on.
+// Place implements peers.Placer: it returns an ID of the machine and address at which the endpoint listens. On a
+// realistic network all machines are clones, with one host name and one address to listen on.
 func (e *endpoint) Place() string {
 	if !e.net.config.Realistic {
 		return string(e.addr)

@@ -6,7 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// This file is the network's interface to the kernel; kernel.go is the other side.
+// This file is the network's interface to the kernel, the World's scheduler; kernel.go is the other side.
 
 // netRank makes the network's actions at an instant run before the tasks of that instant.
 const netRank = 0
@@ -15,7 +15,8 @@ func (n *network) now() time.Duration { return n.world.now }
 
 func (n *network) after(d time.Duration, f func()) *ticket { return n.world.after(d, netRank, f) }
 
-// afterPacket makes a packet arrive after d. A packet has its own ticket, so that sending it allocates nothing.
+// afterPacket makes a packet arrive after d. A packet has its own ticket, its handle in the schedule, so that sending
+// it allocates nothing.
 func (n *network) afterPacket(d time.Duration, p *packet) {
 	n.world.scheduleAt(&p.ticket, n.world.now+d, netRank, p.cause)
 }

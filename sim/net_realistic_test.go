@@ -48,7 +48,7 @@ func (s *stream) longestGap() (gap float64) {
 	return gap
 }
 
-func TestWhatAFaultCostsARealisticConnection(t *testing.T) {
+func TestOutageOfARealisticConnectionUnderEachFault(t *testing.T) {
 	partition := func(w *World) { w.Partition([]string{"a"}, []string{"b"}) }
 	noAcknowledgements := func(w *World) { w.PartitionOneWay([]string{"b"}, []string{"a"}) }
 	blackHole := func(w *World) { w.BlackHole("b", "a") }
@@ -122,7 +122,7 @@ func TestALookupHasItsOwnTimeout(t *testing.T) {
 	require.Less(t, failing.Node("a").resolver.lookups, uint64(50), "dials back off")
 }
 
-func TestOnlyARestartedProcessKeepsItsPlace(t *testing.T) {
+func TestPlaceIDSurvivesAProcessCrashButNotAMachineCrash(t *testing.T) {
 	w := fixedNet(1, NetworkConfig{Realistic: true})
 	var places []string
 	node := w.AddNode("a", func(env core.Env) {

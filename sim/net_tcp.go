@@ -24,7 +24,7 @@ const (
 	framePong
 	frameHello // the hello of the side that has accepted the connection
 	frameLost  // replaces a message that is sent after the connection broke
-	frameTurn  // the first frame of the dialer after the handshake
+	frameTurn  // the dialer's first frame after the handshake
 	frameEnd   // FIN
 )
 

@@ -26,7 +26,7 @@ const timerTolerance = 2 * time.Millisecond
 type nodeRules struct {
 	env  *env
 	ctx  context.Context
-	wake *signal // nil without a loop
+	wake *signal // wakes the node's event loop; nil without a loop
 
 	afterStep, beforeSleep []func()
 	owed                   []obligation

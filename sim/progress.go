@@ -11,7 +11,7 @@ type progress struct {
 	step     uint64
 	at       time.Duration
 	event    uint64
-	arrivals uint64 // the World's arrival counter at that moment, or up to half the patience later
+	arrivals uint64 // World.arrivals, which counts scheduled items, at that moment or up to patience/2 later
 
 	idleStep uint64        // the last step at which an item with an arrival number up to arrivals was pending
 	idleAt   time.Duration //

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Rare branches are like FoundationDB's BUGGIFY: places where the program itself makes a run harder, by doing something
+// Rare branches are like FoundationDB's BUGGIFY: points where the program itself makes a run harder, by doing something
 // legal that it seldom does. For example, a queue of 16 items fills up in every run, whereas a queue of 4,096 never
 // does.
 //

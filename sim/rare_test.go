@@ -68,7 +68,7 @@ func TestARareBranchIsDrawnOnceARunForAllNodes(t *testing.T) {
 	require.Greater(t, apart, 50, "another scenario takes others in the same seeds")
 }
 
-func TestNoRareBranchIsTakenUnlessAskedForAndInQuiet(t *testing.T) {
+func TestNoRareBranchIsTakenWithoutConfigRareOrWithDefaultChoices(t *testing.T) {
 	recorder := choice.NewRecorder(choice.NewSeeded(3))
 	w, answers := curious(t, Config{Chooser: recorder, Stalls: Quiet()}, "a/small")
 	require.Equal(t, [][]bool{{false}, {false}, {false}, {false}}, answers)
@@ -80,7 +80,7 @@ func TestNoRareBranchIsTakenUnlessAskedForAndInQuiet(t *testing.T) {
 	require.Equal(t, [][]bool{{false}, {false}, {false}, {false}}, answers, "0 is the quiet answer")
 }
 
-func TestARareBranchIsAChoiceWithAKeyAndInWords(t *testing.T) {
+func TestARareBranchIsAChoiceWithAKeyAndADescription(t *testing.T) {
 	nonDefault := map[string]int{"config rare toy 0": 1, "config rare toy a/small 0": 1}
 	recorder := choice.NewRecorder(choice.NewReplayer(nonDefault, nil))
 	w, answers := curious(t, Config{Chooser: recorder, Keep: trace.All, Rare: "toy"}, "a/small", "a/short")

@@ -2,8 +2,8 @@ package sim
 
 import "github.com/windtunnel/windtunnel/sim/choice"
 
-// readyQueue is the queue of ready tasks, in order of arrival, while a Picker decides which one runs next. Without
-// a Picker ready tasks stay in the schedule, where ranks decide.
+// readyQueue is the queue of ready tasks, in order of arrival, while a Picker decides which one runs next. Without a
+// Picker ready tasks stay in the schedule, where each has drawn a rank, and the lowest rank runs first.
 type readyQueue struct {
 	picker  choice.Picker
 	ranker  choice.Ranker // nil: ranks are not needed

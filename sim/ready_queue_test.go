@@ -59,6 +59,7 @@ func keyOf(w *World) string {
 	return w.Failure().Key
 }
 
+// A Picker's order of tasks is recorded as ranks (priorities), which replay it without the Picker.
 func TestWhatAPickerDidReplaysByRanks(t *testing.T) {
 	for name, chooser := range pickers {
 		for _, stalls := range []StallWeights{{}, Quiet()} {

@@ -19,7 +19,8 @@ func (w *World) Sites() []trace.Site {
 // recordsSites reports whether a task is running whose actions are recorded.
 func (w *World) recordsSites() bool { return w.sites != nil && w.current != nil }
 
-// siteFrames bounds the stack of a site. Up to half of the frames belong to the World and to package rpc.
+// siteFrames bounds the stack of a site, a place where a task waits or acts. Up to half of the frames belong to the
+// World and to package rpc.
 const siteFrames = 20
 
 // sites records the lines of code for the report of a failure.

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// keyLostWakeUp is the key of a failure in which a loop has found work after a spurious wake-up.
+// keyLostWakeUp is the key of a failure in which a node's event loop has found work after a spurious wake-up. Something
+// should have woken the loop for that work.
 const keyLostWakeUp = "lost wake-up"
 
 // spuriousOneIn is the inverse probability that a loop is woken when its node becomes idle.
@@ -26,7 +27,7 @@ type loopState struct {
 type spuriousWakeUp struct {
 	task  *task
 	until core.Instant // the earliest time at which the loop's timer would have woken it
-	after string       // the lane of the node's previous step
+	after string       // the node and task of the node's previous step
 }
 
 // mayWakeLoop wakes a loop for no reason, if the node is idle after the present step.

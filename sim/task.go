@@ -80,7 +80,7 @@ func (t *task) waitsFor() string {
 	return text
 }
 
-// ranks is the number of different ranks that a ready task may draw.
+// ranks is the number of different ranks that a ready task may draw. The task with the lowest rank runs first.
 const ranks = 1 << 16
 
 // start makes a task of this node that is ready to run. parent is nil if the test starts it.
@@ -109,7 +109,7 @@ func (e *env) start(name string, parent *task, f func()) *task {
 	return t
 }
 
-// uniqueTaskName returns a unique name for a task, so that no two questions have the same key.
+// uniqueTaskName returns a unique name for a task, so that no two choices have the same key.
 func (e *env) uniqueTaskName(name string) string {
 	if e.names == nil {
 		e.names = make(map[string]int)

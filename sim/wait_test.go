@@ -23,7 +23,7 @@ func TestNotificationIsRememberedOnce(t *testing.T) {
 	})
 }
 
-func TestRememberedNotificationWinsOverEverything(t *testing.T) {
+func TestAPendingNotificationTakesPrecedenceInWait(t *testing.T) {
 	alone(t, 1, func(_ *World, env core.Env) {
 		ctx, cancel := env.WithCancel(env.Context())
 		cancel()

@@ -14,7 +14,7 @@ const batchSize = 32 << 10
 // I/O.
 type batcher struct {
 	queues  [core.ClassCount]bodies
-	credit  [core.ClassCount]int // bytes that the peer's window still has room for
+	credit  [core.ClassCount]int // bytes that the peer's flow-control window still has room for
 	sent    [core.ClassCount]int // bytes of a queue's first message that were already sent as fragments
 	begun   [core.ClassCount]bool
 	control control

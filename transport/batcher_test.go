@@ -40,7 +40,7 @@ func TestBatchIsInOrderOfUrgency(t *testing.T) {
 	require.True(t, b.empty())
 }
 
-func TestCriticalMessageWaitsForOneBatchOfABulkyOne(t *testing.T) {
+func TestCriticalMessageWaitsForOneBatchOfALargeMessage(t *testing.T) {
 	b := newBatcher(limitCeiling)
 	put(b, core.Low, make([]byte, 4<<20))
 	first := b.fill(nil)

@@ -21,7 +21,7 @@ import (
 // rawDials numbers the dials of the fake peers in these tests.
 var rawDials atomic.Uint64
 
-// skipTurn reads the turn frame that a node sends first on a connection.
+// skipTurn reads the frame with the connection's sequence number (its turn), which a node sends first.
 func skipTurn(t *testing.T, socket net.Conn) {
 	const turn, size = 9, 8
 	frame := make([]byte, 8+size)

@@ -89,7 +89,7 @@ func inUse(err error) error {
 
 func (e *endpoint) Addr() core.Address { return e.addr }
 
-// Place implements peers.Placer.
+// Place implements peers.Placer: it returns an ID of the machine and address at which the endpoint listens.
 func (e *endpoint) Place() string {
 	host, _ := os.Hostname() // the name only helps to distinguish machines, so "" will do
 	return peers.Place{

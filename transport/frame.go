@@ -27,7 +27,7 @@ const (
 	kindWhole  kind = 6 // payload: a message
 	kindBegin  kind = 7 // length: the size of a message whose fragments follow
 	kindPart   kind = 8 // payload: the next fragment of the class's message
-	kindTurn   kind = 9 // payload: u64, the turn of this connection; before its first message
+	kindTurn   kind = 9 // payload: u64, the sequence number of this connection; before its first message
 )
 
 const (

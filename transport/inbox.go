@@ -8,7 +8,7 @@ import (
 )
 
 // inbox holds the messages that have arrived at an endpoint and wait for Recv. It needs no limit of its own: the
-// windows of the endpoint's connections limit it.
+// flow-control windows of the endpoint's connections limit it.
 type inbox struct {
 	signal *signal
 

@@ -46,7 +46,7 @@ func TestOldConnectionIsFencedOnceItsPeerSendsOnAnother(t *testing.T) {
 	}
 }
 
-func TestTakeGivesTheMostUrgentFirst(t *testing.T) {
+func TestTakeReturnsTheMostUrgentMessageFirst(t *testing.T) {
 	in, connection := testInbox(t)
 	c := connection(&peer{})
 	in.put(c, []core.Message{{Class: core.Low}, {Class: core.High, Body: []byte("1")}, {Class: core.Critical},

@@ -137,7 +137,7 @@ func (n *fakeNetwork) reaches(t *testing.T, server string) {
 	require.NoError(t, err)
 }
 
-func TestAForgottenConnectionIsReplacedAfterTheKeepAlive(t *testing.T) {
+func TestABlackHoledConnectionIsReplacedAfterTheKeepAlive(t *testing.T) {
 	onFakeNetwork(t, func(t *testing.T, n *fakeNetwork) {
 		n.inject(faults{stuckBefore: time.Now(), resolved: []string{"a:1"}})
 		time.Sleep(6 * time.Second)
@@ -201,7 +201,7 @@ func TestASlowLookupIsNamedAndAwaited(t *testing.T) {
 	})
 }
 
-func TestOnlyAKnownNetworkStackGivesARestartedNodeItsPlace(t *testing.T) {
+func TestPlaceIDSurvivesARestartOnlyIfTheNetworkNamespaceIsKnown(t *testing.T) {
 	first, _ := pair(t)
 	restarted := newEndpoint(first.node, first.listener)
 	require.Equal(t, networkStack() != "", first.Place() == restarted.Place())

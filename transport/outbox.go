@@ -27,12 +27,14 @@ type outbox struct {
 
 type load struct{ messages, bytes int }
 
-// control has what is sent before all messages, and the grants that the reader passes to the writer.
+// control has the control frames that are sent before all messages, and the flow-control credit (grants) that the
+// reader passes to the writer.
 type control struct {
 	ping, pong bool
-	turn       uint64                  // this connection's turn, to be sent to the peer; 0 if there is none to send
-	grant      [core.ClassCount]uint32 // bytes to grant to the peer
-	granted    [core.ClassCount]int    // bytes that the peer has granted
+	// This connection's sequence number, to be sent to the peer; 0 if there is none to send.
+	turn    uint64
+	grant   [core.ClassCount]uint32 // bytes to grant to the peer
+	granted [core.ClassCount]int    // bytes that the peer has granted
 }
 
 func newOutbox(config Config) *outbox {

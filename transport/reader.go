@@ -130,8 +130,8 @@ func unexpected(err error) error {
 	return err
 }
 
-// open takes the cost of a message from the peer's window. It returns false if the peer sent more than it was
-// granted.
+// open takes the cost of a message from the peer's flow-control window. It returns false if the peer sent more than it
+// was granted.
 func (r *reader) open(class core.Class, cost int) bool {
 	return r.conn.window[class].Add(-int64(cost)) >= 0
 }

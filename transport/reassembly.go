@@ -8,8 +8,8 @@ import (
 
 // reassembly builds messages from the frames of one connection. It does no I/O: the caller reads the bytes.
 //
-// Memory is allocated only within the message limit and the class's window, so a peer cannot make this side hold
-// more than Window bytes for each class.
+// Memory is allocated only within the message limit and the flow-control window of the message's class, so a peer
+// cannot make this side hold more than Window bytes for each class.
 type reassembly struct {
 	limit   uint32
 	partial [core.ClassCount]partialMessage

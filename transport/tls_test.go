@@ -180,7 +180,7 @@ func TestAnUnknownPeerIsNamedWithoutItsPort(t *testing.T) {
 	require.Equal(t, core.Peer{Name: "::1", Role: "unknown node at"}, transport.UnknownPeer(socket))
 }
 
-func TestAProofNamesItsSignerAndFitsOnlyItsText(t *testing.T) {
+func TestASignatureNamesItsSignerAndIsValidOnlyForItsText(t *testing.T) {
 	notary := func(settings *transport.TLS) peers.Notary {
 		return listen(t, newNode(t, transport.Config{Name: "a", TLS: settings})).(peers.Notary)
 	}

@@ -65,8 +65,8 @@ func (c *conn) closeWrite() {
 	c.end(nil)
 }
 
-// lingered treats the end of the linger time as an orderly end. Counters.LostTail counts the messages that were
-// not written.
+// lingered treats the expiry of Config.Linger, the time limit for writing after Close, as an orderly end.
+// Counters.LostTail counts the messages that were not written.
 func lingered(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil

@@ -35,7 +35,7 @@ func TestEachSubjectHasItsTestsAndIsPinned(t *testing.T) {
 	}
 }
 
-func TestOnlyMustSelectSomething(t *testing.T) {
+func TestTheFlagOnlyFailsIfItSelectsNothing(t *testing.T) {
 	chosen, err := choose(stores, "bolt,sql")
 	require.NoError(t, err)
 	require.Len(t, chosen, 2)
@@ -43,7 +43,7 @@ func TestOnlyMustSelectSomething(t *testing.T) {
 	require.EqualError(t, err, "-only bolt selects none of [etcd nats nsqd serf]")
 }
 
-func TestFailuresAreCountedByTheirRecords(t *testing.T) {
+func TestFailuresAreCountedByKindFromJSONLines(t *testing.T) {
 	o, err := parseOutcome([]byte(`{"type":"test","runs":50}
 {"type":"failure","times":2,"runs":50,"store":{"verdict":"is broken","empty":true}}
 {"type":"failure","times":3,"runs":50,"ended_node":"a"}

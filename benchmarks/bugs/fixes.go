@@ -192,9 +192,9 @@ func (s settings) verify(ctx context.Context, folder string, args []string) (v v
 
 func (v verification) String() string { return v.Verdict + ": " + v.Reason }
 
-// judge returns an error if verify has rejected the right fix or accepted a wrong fix. verify may accept a wrong fix
-// with one of these caveats: a longer delay brings the failure back, the fix sleeps, or no long delays were tried, as
-// in a cluster.
+// judge returns an error if verify has rejected the right fix or accepted a wrong fix. verify may accept a wrong fix if
+// it prints one of these warnings: a longer delay brings the failure back, the fix sleeps, or no long delays were
+// tried, as in a cluster.
 func (v verification) judge(f fix) error {
 	isFixed := v.Verdict == "fixed"
 	namesLimit := v.LongDelays.Needed+v.LongDelays.Slower > 0 || v.LongDelays.Runs == 0

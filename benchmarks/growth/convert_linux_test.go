@@ -2,7 +2,7 @@ package growth
 
 import "fmt"
 
-// The inputs name a port of this machine, to which init sends nothing.
+// convertRows measures windtunnel init. The inputs name a port of this machine, to which init sends nothing.
 func convertRows() []row {
 	const (
 		openAPI = "openapi: 3.0.3\nservers: [{url: 'http://127.0.0.1:1'}]\npaths:\n"

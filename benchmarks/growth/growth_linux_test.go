@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// A busy machine slows some rounds.
+// A measurement is repeated because a busy machine slows some of them.
 var rounds = flag.Int("rounds", 3, "how often a row is measured before its growth counts as too high")
 
 // row is one feature, and one dimension in which its input grows.
@@ -24,9 +24,9 @@ type row struct {
 	measure func(*sample)
 }
 
-// quadratic has the rows that may grow ten times more.
+// quadratic lists the rows whose cost may grow quadratically: their limit is ten times the usual limit.
 var quadratic = []string{
-	"races/pairs", // The job itself does: each pair of steps is a group.
+	"races/pairs", // The work itself is quadratic: each pair of steps is a group.
 	"test/timers", // The scheduler looks at each delayed goroutine when it picks the next one.
 }
 

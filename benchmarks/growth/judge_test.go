@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	factor    = 10 // the large input over the usual one
-	maxGrowth = 15 // of a cost, for that factor
+	factor    = 10 // the size of the large input divided by the usual size
+	maxGrowth = 15 // how many times a cost may grow when its input grows by factor
 
 	// Two costs that differ by less than this share, plus one of the constants below, are equal within noise.
 	noiseShare  = 0.05
@@ -44,8 +44,8 @@ func (c costs) memoryGrowth() float64 {
 }
 
 // growth returns how many times more the large input costs than the usual one: 10 if the cost is linear, and about 100
-// if it is quadratic. It leaves out the cost at the size 1, which would hide a square. If the usual input costs less
-// than the noise, the noise takes its place.
+// if it is quadratic. It subtracts the fixed cost at the size 1, which would hide quadratic growth. If the usual input
+// costs less than the noise, the noise takes its place.
 func (c costs) growth(start, usual, large, noise float64) float64 {
 	linear := float64(factor*c.size-1) / float64(c.size-1)
 	return factor / linear * max(0, large-start) / max(usual-start, noiseShare*start+noise)
@@ -77,7 +77,7 @@ func (c costs) tableRow(name string) string {
 		c.start.memory, c.usual.memory, c.large.memory, c.memoryGrowth())
 }
 
-func TestAFixedCostHidesNoSquare(t *testing.T) {
+func TestAFixedCostDoesNotHideQuadraticGrowth(t *testing.T) {
 	for _, size := range []int{2, 10, 1000} {
 		measure := func(of func(share float64) float64) costs {
 			at := func(n int) cost {

@@ -41,8 +41,8 @@ func (p *programs) build(t *testing.T, name, folder, verb string, args ...string
 	return p.built[name]
 }
 
-// sample is one measurement of a row. Inputs and outputs go through files, because Linux counts the peak memory of this
-// process as that of each one that it starts.
+// sample is one measurement of a row. Inputs and outputs go through files, to keep this process small: Linux includes
+// its peak memory in the peak memory of each process that it starts.
 type sample struct {
 	*testing.T
 	*programs
@@ -138,7 +138,7 @@ func (p *process) exits(codes ...int) *process {
 	return p
 }
 
-// measure is exits for a process whose cost counts, with that of the processes that it has awaited.
+// measure is like exits, but adds the cost of the process, and of the children that it has awaited, to the sample.
 func (p *process) measure(codes ...int) *process {
 	state, c := p.exits(codes...).ProcessState, &p.sample.cost
 	c.cpu += state.UserTime() + state.SystemTime()

@@ -135,7 +135,7 @@ func (s *sample) writeLongFailure() {
 	s.writeTests("p", 1, race+fmt.Sprintf("for range %d { d := make(chan int); go close(d); <-d }; ", s.n)+failure)
 }
 
-// afterFailure measures what reads the file of such a failure.
+// afterFailure measures a command that reads the failure file of the test from writeLongFailure.
 func afterFailure(measure func(s *sample, file string)) func(*sample) {
 	return func(s *sample) {
 		s.writeLongFailure()

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// sellingTest fails with a random number and the text of SALES. With MORE, it has that text after a second delay.
+// sellingTest fails if a goroutine is delayed. Its message has a random number and the environment variable SALES. If
+// the variable MORE is set and a second goroutine is delayed too, the message has MORE in place of SALES.
 const sellingTest = `package shop
 
 import ("math/rand/v2"; "os"; "sync/atomic"; "testing")
@@ -39,6 +40,7 @@ func TestShop(t *testing.T) {
 }
 `
 
+// An accepted failure matches a new failure only if their messages differ just in values that vary from run to run.
 func TestAnAcceptedFailureHidesOnlyValuesThatVary(t *testing.T) {
 	need.Compiler(t)
 	sample, err := os.ReadFile("testdata/accepted/messages-v1.json")
@@ -56,7 +58,7 @@ func TestAnAcceptedFailureHidesOnlyValuesThatVary(t *testing.T) {
 	_, out := r.run("accept", "--all", "--reason", "known")
 	require.Regexp(t, `the same in \d+ failing runs, and must stay: 1\n`, out)
 	file := onlyFailure(t, "testdata/failures")
-	require.NoError(t, os.WriteFile(file, sample, 0o600)) // What this command has once written keeps its meaning.
+	require.NoError(t, os.WriteFile(file, sample, 0o600)) // A stored file of format 1 must still work.
 
 	edited := strings.NewReplacer("got", "sales", "\nfunc Test", "\n\nfunc Test").Replace(sellingTest)
 	require.NoError(t, os.WriteFile("a_test.go", []byte(edited), 0o600))

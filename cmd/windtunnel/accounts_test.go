@@ -62,6 +62,7 @@ func requireNamed(t *testing.T, way string, args ...string) {
 	}
 }
 
+// However a test ends, each command counts the run in its account.
 func TestEachCommandAccountsForEveryEnd(t *testing.T) {
 	need.Compiler(t)
 	source, err := os.ReadFile("testdata/ends/ends_test.go")
@@ -105,6 +106,7 @@ func TestEachCommandAccountsForEveryEnd(t *testing.T) {
 	})
 }
 
+// However a test with a cluster workload ends, the search counts the run in its account.
 func TestClustersWorkloadsAccountForEveryEnd(t *testing.T) {
 	need.Full(t)
 	inClusterModule(t)

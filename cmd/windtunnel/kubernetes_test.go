@@ -103,6 +103,7 @@ func TestTheJobsRunTheirShardAndTheMerge(t *testing.T) {
 	require.EqualError(t, err, "exit status 1")
 }
 
+// Pods have a restricted security context, and Services publish the addresses of pods before they are ready.
 func TestPodsAreRestrictedAndReachableAtOnce(t *testing.T) {
 	restricted := []string{
 		"allowPrivilegeEscalation: false", "runAsNonRoot: true", "capabilities: {drop: [ALL]}",

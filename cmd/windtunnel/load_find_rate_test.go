@@ -36,6 +36,7 @@ func TestASearchThatCannotWorkIsRefused(t *testing.T) {
 	}
 }
 
+// If --for is too short for the job's long iterations, --find-rate says how much time it needs.
 func TestASearchNamesTheTimeThatItsJourneysNeed(t *testing.T) {
 	t.Parallel()
 	job := filepath.Join(t.TempDir(), "job.yaml")

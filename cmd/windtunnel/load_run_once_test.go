@@ -110,7 +110,7 @@ func TestADryRunSaysThatItWritesNoResult(t *testing.T) {
 	require.NoFileExists(t, result)
 }
 
-func TestAJobFileRunsForAMomentWithLessLoad(t *testing.T) {
+func TestFlagsOverrideTheRateAndDurationOfAJobFile(t *testing.T) {
 	server := newWitness(t, func(int, *http.Request) int { return http.StatusOK })
 	job := jobFile(t, "name: long\nthresholds: {send_lag_p99: 1h}\ntarget: "+server.URL+"\n"+
 		`workflows: [{name: a, rate: 50/s, duration: 5h, http: {url: /}}]`)
@@ -135,7 +135,7 @@ func TestDryRunsHaveOtherRandomValuesUnlessTheJobHasASeed(t *testing.T) {
 	}
 }
 
-func TestOnceSendsAJourneyThatHasNoLoad(t *testing.T) {
+func TestOnceSendsAWorkflowWithoutARateOrUsers(t *testing.T) {
 	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer target.Close()
 	for _, steps := range []int{1, 256} {

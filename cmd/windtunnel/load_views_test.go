@@ -41,8 +41,9 @@ workflows:
       - {name: pay, http: {url: /%[1]s, timeout: 1m}}
 `
 
-// viewedTarget refuses the first requests of each job, which are in its warm-up, and every second payment of all jobs
-// but "passed" and "incomplete". At the fortieth payment of a job, it calls the function that its channel in acts has.
+// viewedTarget starts a target that refuses the first requests of each job, which are in its warm-up, and every second
+// request of all jobs but "passed" and "incomplete". At the fortieth request of a job, it receives a function from
+// acts[job] and calls it.
 func viewedTarget(t *testing.T, acts map[string]chan func()) string {
 	var mu sync.Mutex
 	payments := map[string]int{}

@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// workflow has the fields of a workflow that the tests check.
+// workflow has the fields of a GitHub Actions workflow that the tests check.
 type workflow struct {
 	Jobs map[string]struct {
 		Steps []struct {

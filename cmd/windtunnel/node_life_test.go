@@ -41,7 +41,7 @@ func TestRealProcessesAreReplacedUnderLoad(t *testing.T) {
 		f.restart(name)
 		f.target.more(t, 100, job)
 	}
-	f.startWorker("dc-a", "w3") // takes over what w1 hands over
+	f.startWorker("dc-a", "w3") // takes over the load of w1
 	for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT, syscall.SIGTERM} {
 		require.NoError(t, f.nodes["w1"].Process.Signal(signal))
 		f.target.more(t, 25, job)

@@ -130,7 +130,7 @@ func newTrial(t *testing.T, r recoveryRow) *trial {
 	}
 }
 
-// set sets a variable of the page, and returns its value.
+// set sets an environment variable that the commands of the recovery page use, and returns its value.
 func (r *trial) set(name, value string) string {
 	r.variables = append(r.variables, name+"="+value)
 	return value

@@ -187,6 +187,7 @@ func TestAGoTestFailureOfTheReleasedVersionStaysAccepted(t *testing.T) {
 	require.Contains(t, out, "a sync is too slow")
 }
 
+// The commands sim and merge leave the file guided.jsonl unchanged, in which a release has stored its guided runs.
 func TestAStoredGuidedFileIsReadAndNeverChanged(t *testing.T) {
 	t.Parallel()
 	stored := string(released(t, "afa659d/guided.jsonl"))

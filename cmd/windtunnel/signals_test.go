@@ -120,7 +120,7 @@ func TestAResultThatCannotBeWrittenChangesTheExitCode(t *testing.T) {
 	require.Contains(t, problems, "--out")
 }
 
-func TestAResultOnStandardOutputStandsAlone(t *testing.T) {
+func TestAResultOnStandardOutputIsNotMixedWithMessages(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	for _, flag := range []string{"--out", "--report"} {

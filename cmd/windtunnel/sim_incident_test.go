@@ -71,7 +71,8 @@ func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
 		require.Contains(t, string(printed), `"a job ends after its load" broken`)
 		code, out, problems := windtunnel(t, "replay", file)
 		want := exitcode.OK
-		if strings.Contains(out, "replayed: cannot tell") { // The run without the bug need not ask for all choices.
+		// Without the bug, the run may take another path and leave recorded choices unused.
+		if strings.Contains(out, "replayed: cannot tell") {
 			want = exitcode.NotStarted
 		}
 		require.Equal(t, want, code, "without the bug:\n%s%s", out, problems)

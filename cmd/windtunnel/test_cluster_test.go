@@ -75,6 +75,7 @@ func TestClustersReportCrashesAndOutput(t *testing.T) {
 	debugsNodeA(t, file)
 }
 
+// Nodes are restarted with SIGTERM, and a test that waits beyond the limit of virtual time fails as a deadlock.
 func TestClustersRestartGracefullyAndWaitLong(t *testing.T) {
 	need.Full(t)
 	inClusterModule(t)

@@ -15,6 +15,7 @@ func inDeadlinesModule(t *testing.T) {
 	enterModule(t, "testdata/deadlines")
 }
 
+// The search finds bugs that need a timer to expire between two operations of a goroutine.
 func TestGuidedSearchPutsADeadlineBetweenTwoSteps(t *testing.T) {
 	inDeadlinesModule(t)
 	out, failures := searchGuided(t, "Bug", "--seeds", "80")
@@ -29,6 +30,7 @@ func TestGuidedSearchPutsADeadlineBetweenTwoSteps(t *testing.T) {
 	}
 }
 
+// A correct test that fails only because a delay makes its timeout expire is not reported as a bug.
 func TestGuidedSearchDismissesWhatFollowsFromATimeout(t *testing.T) {
 	inDeadlinesModule(t)
 	out, failures := searchGuided(t, "Correct", "--seeds", "80")

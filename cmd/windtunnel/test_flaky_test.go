@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// --flaky finds failures that need a delay between two readings of the clock, or a garbage collection during a delay.
 func TestFlakyDelaysAtTheClockAndCollectsGarbage(t *testing.T) {
 	need.Full(t)
 	search := searchIn(t, "testdata/flakes")
@@ -42,6 +43,7 @@ func TestFlakySearchesForTheFailureThatItsPlainLoopHasSeen(t *testing.T) {
 	require.Contains(t, out, "TestDataRace: found a failure: data race at loop_test.go:")
 }
 
+// --flaky also runs plain go test in a loop. It reports if a failure needs other tests, or a repetition in one process.
 func TestFlakyLoopNamesWhatAFailureNeeds(t *testing.T) {
 	search := searchIn(t, "testdata/flakes")
 	out := search(exitcode.OK, "--flaky", "TestRegisters", "--seeds", "10")

@@ -40,6 +40,7 @@ func onlyFailureFile(t *testing.T, pattern string) string {
 	return files[0]
 }
 
+// windtunnel test gives a test binary the same file name and flags as go test does.
 func TestTheBinaryHasTheNameAndTheFlagsOfGoTest(t *testing.T) {
 	enterHabits(t)
 	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")) // The command changes it.

@@ -58,6 +58,8 @@ func TestHoldsFindAShutdownWithinAnOperation(t *testing.T) {
 	require.Regexp(t, `"places": ?\[\s*"janitor.go:[\d-]+"`, out, "it has aimed at the held line")
 }
 
+// Holds of limited length do not fail a correct test, and the counts of holds for each source line add up over
+// searches.
 func TestHoldsKeepTheirBoundAndTheCorpusKeepsTheirCounts(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "testdata/holds")
@@ -89,6 +91,7 @@ func TestALivelockEndsItsRunButNotTheSearch(t *testing.T) {
 	require.Regexp(t, `hold [1-9]`, out)
 }
 
+// In a search with holds, some runs pause their crashes until an outage has ended, and other runs keep crashing nodes.
 func TestFaultsWaitOutAnOutageInSomeRunsWithHolds(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "testdata/holds")

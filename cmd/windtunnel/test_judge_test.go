@@ -58,6 +58,7 @@ func TestAssertionsOfProgramsAreJudged(t *testing.T) {
 	}
 }
 
+// When a condition that a cluster checks (always, or eventually) fails, the report shows the name of the condition.
 func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "testdata/checks")
@@ -87,7 +88,8 @@ func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
 		` *read by client \d returned \d+; .* correct\n +\+[\d.]+s +to .* client \d  `, out)
 }
 
-// Runs that branch off before the goroutine's delay get other delays, so few of them fail.
+// replay --explain reruns a failure from several of its steps. Reruns that begin before the goroutine's delay get other
+// delays, so few of them fail.
 func TestChecksOfAFailureSayWhenItBecameLikely(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "testdata/checks")

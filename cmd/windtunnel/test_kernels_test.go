@@ -27,7 +27,7 @@ var kernels = map[string]struct{ kind, delayed string }{
 	"TestCloseTwice":            {"crash in test code", "close(stopped)"},
 }
 
-// The corrected forms are the control: whatever fails there is a false alarm.
+// Each bug also has a corrected test, which is the control: any failure of a corrected test is a false alarm.
 func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
 	need.Compiler(t)
 	folder := t.TempDir()

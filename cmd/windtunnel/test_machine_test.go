@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The tests in testdata/cluster/machine check the simulated machine of each node, with its network and its disk.
 func TestClustersHaveMachinesOfTheirOwn(t *testing.T) {
 	inClusterModule(t)
 	code, out := testCommandLine(t, "test", "./machine", "--seed", "1", "--seeds", "2", "--for", "20m")

@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// A workload's limit on how many nodes may be down also applies to the power cut at its end.
 func TestClustersWorkloadsKeepTheirLimitInTheLastPowerCut(t *testing.T) {
 	inClusterModule(t)
 	_, out := testCommandLine(t, "test", "./operator", "--run", "^TestMirror", "--seed", "1", "--seeds", "1",
@@ -61,6 +62,7 @@ func TestClustersWorkloadsReportAShutdownThatHangs(t *testing.T) {
 	require.Contains(t, out, "identical")
 }
 
+// The search varies how long a workload runs. A test that fails only after a short workload gets "cannot tell".
 func TestClustersCannotTellIfATestReliesOnTheLongestWorkload(t *testing.T) {
 	inClusterModule(t)
 	flags := []string{"--seed", "1", "--seeds", "3", "--for", "20m", "--shrink", "0", "--out", t.TempDir()}

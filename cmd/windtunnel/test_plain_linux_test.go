@@ -132,7 +132,7 @@ func TestFailuresOfThePlainRunAreReportedAndAccepted(t *testing.T) {
 	require.Contains(t, out, "after your fix: windtunnel verify exampleoutput/testdata/failures/")
 
 	m.run(exitcode.OK, "accept", "--all", "--reason=known")
-	// What this command has once written keeps its meaning.
+	// A failure file that an earlier version has written must still count as accepted.
 	require.NoError(t, os.WriteFile(onlyFailure(t, "exampleoutput/testdata/failures"), sample, 0o600))
 	require.Contains(t, m.run(exitcode.OK, plainSearch("./...")...), "nothing new has failed; 3 accepted")
 }

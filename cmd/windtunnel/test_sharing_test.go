@@ -58,6 +58,7 @@ func TestARaceInASharedTransportIsFound(t *testing.T) {
 	require.Contains(t, out, "CloseIdleConnections called")
 }
 
+// --flaky finds a failure that needs another test of the package to run in the same process.
 func TestFlakySimulatesNeighbors(t *testing.T) {
 	search := searchIn(t, "testdata/sharing")
 	out := search(exitcode.Failed, "./neighbor", "--flaky", "TestReminder", "--seeds", "100")

@@ -28,6 +28,7 @@ func searchIn(t *testing.T, module string) func(code int, flags ...string) strin
 	}
 }
 
+// A subtest that cannot run does not keep the other subtests from being searched.
 func TestBrokenSubtestCostsOnlyItself(t *testing.T) {
 	search := searchIn(t, "testdata/suites")
 	out := search(exitcode.Failed, "--run", "Broken", "--json")
@@ -54,11 +55,13 @@ func TestSubtestsThatInteractAreJudgedTogether(t *testing.T) {
 	require.Contains(t, out, "not counted: example.com/suites.TestSteps/hit has failed alone")
 }
 
+// A race in goroutines that several subtests share is reported for the subtest that fails.
 func TestRaceOfSharedGoroutinesIsConfirmedInTheSuite(t *testing.T) {
 	out := searchIn(t, "testdata/suites")(exitcode.Failed, "--run", "Workers", "--seeds", "100")
 	require.Contains(t, out, "--- FAIL: example.com/suites.TestWorkers/together:")
 }
 
+// Given the log of a CI run, --flaky searches past other failures until it finds the failure in that log.
 func TestFlakyContinuesUntilTheFailureOfTheLog(t *testing.T) {
 	search := simulateIn(t, "testdata/suites")
 	out := search(exitcode.Failed, "--flaky", "TestTwoFlakes", "--seeds", "1000", "--parallel", "1")

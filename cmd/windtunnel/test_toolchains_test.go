@@ -159,7 +159,8 @@ func replaysWithNewestGo(t *testing.T, folder, message string) {
 	require.Contains(t, out, message)
 }
 
-// It confirms nothing in plain Go, for which each release would compile its standard library once more.
+// The test turns off the confirmation with plain go test, for which each Go release would compile its standard library
+// once more.
 func TestEachTestedGoSearchesAModule(t *testing.T) {
 	need.Compiler(t)
 	for _, release := range gotool.Releases() {
@@ -174,6 +175,7 @@ func TestEachTestedGoSearchesAModule(t *testing.T) {
 	}
 }
 
+// The module uses a generic method, which only the newest Go compiles.
 func TestNewestGoSearchesATestWithItsSyntax(t *testing.T) {
 	need.Full(t)
 	t.Setenv("GOTOOLCHAIN", gotool.Newest())
@@ -187,7 +189,7 @@ func TestNewestGoSearchesATestWithItsSyntax(t *testing.T) {
 	replaysWithNewestGo(t, "tests", "the seat is taken twice")
 }
 
-// A script lets the newest toolchain claim a later release.
+// A wrapper script makes the newest toolchain report the version go1.99, which windtunnel does not know.
 func TestANewerGoIsTriedAfterASelfCheck(t *testing.T) {
 	need.Full(t)
 	need.Unix(t)

@@ -36,6 +36,7 @@ func searchWorkloads(t *testing.T, flags ...string) (out string, failures map[st
 	return out, failures, runs
 }
 
+// The built-in workloads, such as a set, a counter and a queue, pass with correct servers and fail with faulty servers.
 func TestClustersHaveReadyWorkloads(t *testing.T) {
 	out, failures, runs := searchWorkloads(t, "--skip", "^Test(FirstStart|Recovery|Ends)", "--seeds", "8")
 	for _, name := range []string{
@@ -85,6 +86,7 @@ func TestClustersWorkloadsCheckTheRecoveryOfEachServer(t *testing.T) {
 	require.NotContains(t, out, "faults in TestRecoveryReadOnly")
 }
 
+// Workloads inject faults while a server starts for the first time, too.
 func TestClustersWorkloadsDisturbTheFirstStart(t *testing.T) {
 	need.Full(t)
 	inClusterModule(t)

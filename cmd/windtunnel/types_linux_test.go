@@ -79,6 +79,7 @@ func TestAStoredTestOfATypeIsReplayed(t *testing.T) {
 	require.Contains(t, out, "failed: data race at shop.go:19")
 }
 
+// A failure file of --types contains its generated test. Searches replay that test, not the test that is generated now.
 func TestEachSearchReplaysAFileAgainstItsOwnTest(t *testing.T) {
 	need.CC(t)
 	sample, err := os.ReadFile("testdata/type-test-v1.json")
@@ -103,6 +104,7 @@ func TestEachSearchReplaysAFileAgainstItsOwnTest(t *testing.T) {
 	require.Contains(t, out, replayed)
 }
 
+// A draft is the test that windtunnel ops --write generates. It runs without a change to the user's go.mod.
 func TestADraftRunsWithoutAChangeOfTheModule(t *testing.T) {
 	need.CC(t)
 	enterCopyOfTypes(t, "testdata/types")

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// If --flaky has found a failure only by running plain go test in a loop, verify runs that loop again.
 func TestVerifyRepeatsTheLoopThatHasFailed(t *testing.T) {
 	need.Full(t)
 	source, err := os.ReadFile("testdata/flakes/loop_test.go")

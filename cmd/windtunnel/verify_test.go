@@ -111,6 +111,7 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 	require.NotContains(t, r.git("worktree", "list"), "\n")
 }
 
+// For a rare failure, verify makes aimed runs: runs with delays at the source lines of that failure.
 func TestVerifyAimsAtTheCodeOfARareFailure(t *testing.T) {
 	need.Full(t)
 	const race, fix = "n.Store(n.Load() + 1)", "n.Add(1)"

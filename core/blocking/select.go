@@ -71,7 +71,7 @@ type waitQueue struct{ signals []core.Signal }
 func (l *waitQueue) enlist(signal core.Signal) { l.signals = append(l.signals, signal) }
 
 func (l *waitQueue) leave(signal core.Signal) {
-	const long = 64 // A shorter queue is moved up, and so keeps its array.
+	const long = 64 // Up to this length, removing the head copies the rest, so the array is reused.
 	if i := slices.Index(l.signals, signal); i == 0 && len(l.signals) > long {
 		l.signals[0], l.signals = nil, l.signals[1:]
 	} else if i >= 0 {

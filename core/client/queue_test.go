@@ -134,7 +134,7 @@ func TestGapsForACallbackThatNeverReturnsAreBounded(t *testing.T) {
 	require.Equal(t, uint64(1), q.pushes[0].Gap.From, "the numbers are all named")
 }
 
-// Every job has a status between its first windows and its last ones.
+// Every job pushes a status between its first windows and its last windows, and gaps are not merged across a status.
 func TestGapsAreBoundedAlthoughAStatusStandsBetweenTheOldest(t *testing.T) {
 	q := queue{bound: minQueue}
 	q.put(window(1))

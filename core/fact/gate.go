@@ -136,7 +136,7 @@ type StreamClosed struct {
 	Stream     stats.Stream
 	At         uint64
 	Why        string
-	HandedOver bool // its worker stopped it so that another worker runs the remainder
+	HandedOver bool // its worker stopped it so that another worker runs the rest of its plan
 }
 
 // AppendText implements core.Event.

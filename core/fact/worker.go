@@ -67,7 +67,7 @@ func (f WorkerHealth) AppendText(b []byte) []byte {
 
 // Pressure: a manager's own backpressure level, from one of its gauges, changed.
 type Pressure struct {
-	Gauge    string // "relay", "outside"
+	Gauge    string // "relay", or "outside" for the manager's Config.ExtraFill
 	Fill     float64
 	From, To backpressure.Level
 }

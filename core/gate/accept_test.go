@@ -50,7 +50,7 @@ func TestASubmissionThatCannotRunIsRefused(t *testing.T) {
 	require.Equal(t, "workflows[0].http.url", field.Field)
 }
 
-func TestAChainOfWorkflowsHasTheTimeOfAllOfThem(t *testing.T) {
+func TestTheDefaultDeadlineCoversAWholeChainOfWorkflows(t *testing.T) {
 	g := &services{config: DefaultConfig()}
 	spec := goodJob()
 	last := spec.Workflows[0]

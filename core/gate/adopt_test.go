@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// A large job is handed to a new manager (adopted) in several requests. Each has the deadline as of when it is sent.
 func TestEveryPartOfAnAdoptionHasCurrentTimes(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 3}, func(r *check.Run) {
 		play(r, nil, func(s *stage) {

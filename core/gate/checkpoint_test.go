@@ -113,6 +113,7 @@ func TestLoadStopsWithItsJobAlthoughTheEndCannotBeStored(t *testing.T) {
 	})
 }
 
+// The job is first in the queue, but its dispatch waits for a slow ledger write. The cancellation arrives meanwhile.
 func TestAJobThatIsCancelledWhileItsTurnWaitsForTheLedgerIsNotDispatched(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}

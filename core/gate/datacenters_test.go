@@ -79,7 +79,7 @@ func TestTheWaitForTheLastDatacenterStartsAtTheFirstResult(t *testing.T) {
 	})
 }
 
-func TestADatacenterThatFailedLeavesTheOthersTheirTime(t *testing.T) {
+func TestAFailedDatacenterDoesNotShortenTheWaitForTheOthers(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.threeCenters()

@@ -151,7 +151,7 @@ func (r *driverRules) checkOwned() {
 	}
 }
 
-// holds reports whether any promise p for which is(p) is true waits for the ledger.
+// holds reports whether any promise (a held-back response or call) for which is returns true waits for the ledger.
 func (r *driverRules) holds(is func(promise) bool) bool {
 	return slices.ContainsFunc(r.d.held, is) || r.d.writing != nil && slices.ContainsFunc(r.d.writing.promises, is)
 }

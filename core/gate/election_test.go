@@ -110,6 +110,7 @@ func TestAGateThatCannotReadTheLedgerLeavesItToAnother(t *testing.T) {
 	})
 }
 
+// Another job with the same idempotency key is refused as a conflict only after the first job is stored.
 func TestAKeyIsInUseOnlyOnceTheLedgerHasItsJob(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}

@@ -21,7 +21,7 @@ type leadership struct {
 const (
 	// maxDisplaced bounds leadership.Displaced; beyond it the oldest are forgotten.
 	maxDisplaced = 16
-	// maxPlace bounds the length of a manager's place, in bytes.
+	// maxPlace bounds the length of a manager's place (its machine and address), in bytes.
 	maxPlace = 512
 	// maxGateTimeout bounds the gate timeout that a manager reports.
 	maxGateTimeout = 24 * time.Hour

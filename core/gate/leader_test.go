@@ -66,6 +66,7 @@ func TestATermHasOneLeaderAndEarlierLeadersStopRespondingInTime(t *testing.T) {
 	require.Equal(t, []uint64{7, 9}, x.Displaced)
 }
 
+// Two machines may have one host name. So a new manager with the same name must still wait for its predecessor to stop.
 func TestAHostNameAloneDoesNotShortenTheWait(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	x := m.register("a:1", helloFrom("debian 0.0.0.0:7410", 7), second)

@@ -203,7 +203,7 @@ func TestEntriesThatWaitAreBoundedOverAllJobs(t *testing.T) {
 	})
 }
 
-func TestTheReasonToWaitIsBounded(t *testing.T) {
+func TestTheMessageOfAWaitingWorkflowHasABoundedLength(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			manyTargets := func(spec *protocol.JobSpec) {
@@ -287,7 +287,7 @@ func TestWhatAJobHasNoRoomForIsRefusedAndTakesNoMemory(t *testing.T) {
 	})
 }
 
-func TestReadersOfAResultLeaveFewSubscriptions(t *testing.T) {
+func TestIdleSubscriptionsAreBounded(t *testing.T) {
 	withJobs(t, 1, func(r *check.Run, env core.Env, _ *term, _ []*driver) {
 		behind := &subscription{}
 		f := feed{through: 5, subscriptions: []*subscription{behind}}

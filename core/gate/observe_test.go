@@ -205,6 +205,7 @@ func TestDecisionsAboutClientsAreLoggedAndAnUnreadableJobKeepsItsOwner(t *testin
 	})
 }
 
+// Users who never pause have no highest rate, so a client with a rate budget may not submit them.
 func TestUsersWithoutAPauseFitNoBudget(t *testing.T) {
 	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 		spec := goodJob()

@@ -92,7 +92,7 @@ func (s *services) callManager(
 	}, again)
 }
 
-// largePartsOf returns the parts of an adoption that may be large.
+// largePartsOf returns the parts that may be large of an adoption, the request that hands a job to a new manager.
 func largePartsOf(adoption wire.Message) (targets []wire.Message) {
 	shares := adoption.(*protocol.Adopt).Shares
 	for i := range shares {

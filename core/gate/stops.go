@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// stopBook has the cancellations (stops.Order) that this gate has received, until a ledger is known to have them. It is
-// kept when the gate gains or loses leadership. See package stops.
+// stopBook has the cancellations, called orders (stops.Order), that this gate has received, until a ledger is known to
+// have them. It is kept when the gate gains or loses leadership. See package stops.
 type stopBook struct {
 	signer  core.Endpoint // the gate's endpoint, which signs orders; never changed
 	mu      sync.Mutex    //simvet:allow leaf lock: nothing waits or yields under it

@@ -125,6 +125,8 @@ func TestALevelThatARegistrationRenewsExpiresAgain(t *testing.T) {
 	})
 }
 
+// A relay is a manager's message with its workers' entries. Its hints (protocol.Complete) say which windows are
+// complete.
 func TestARelayIsSplitByJobAndItsHintsCloseWindowsAtOnce(t *testing.T) {
 	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		a, b := s.job().Job, s.submitNow(submission("other"))
@@ -176,6 +178,8 @@ func TestMarksWaitForTheIntervalOfCheckpointsAndRequestsDoNot(t *testing.T) {
 	})
 }
 
+// A client that subscribes again from an earlier push gets those pushes at once. A client that names a push number
+// beyond the newest push still gets the next push.
 func TestASubscriptionThatIsMovedBackIsServedAtOnceAndOneAheadMissesNothing(t *testing.T) {
 	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job

@@ -76,8 +76,8 @@ func (p Plan) Changed() bool { return len(p.Changes) > 0 }
 // Paused reports whether the last change is a pause.
 func (p Plan) Paused() bool { return p.Changed() && p.Changes[len(p.Changes)-1].Action == Pause }
 
-// MaxBefore returns the maximum position that a worker has reached before an elapsed time, if it is only known to
-// follow the first n changes. It may not have learned of a pause, for example.
+// MaxBefore returns the maximum position, counted in arrivals, that a worker has reached before an elapsed time, if it
+// is only known to follow the first n changes. It may not have learned of a pause, for example.
 func (p Plan) MaxBefore(n int, elapsed time.Duration) uint64 {
 	s, end := newSchedule(p), min(elapsed, p.Duration)
 	if len(s.pieces) == 0 || end <= 0 {

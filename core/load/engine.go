@@ -61,8 +61,8 @@ type Assignment struct {
 	// Changes returns all changes of the Plan so far, for the Pacer or Crowd of the assignment. next is the position in
 	// the Plan from which the engine follows them. It is called like Gate. nil: the plan stays as it is.
 	Changes func(next uint64) []Change
-	// Ahead is how many arrivals earlier attempts may have sent beyond the Plan, because they had not learned of a
-	// change. This attempt adds Ahead to its arrival numbers, so that no number is used twice.
+	// Ahead is how many arrivals earlier attempts may have sent beyond the Plan, because they had not yet learned of a
+	// change that lowered the rate. This attempt adds Ahead to its arrival numbers, so that no number is used twice.
 	Ahead uint64
 	// Started is called when a user of a closed plan starts an iteration. It is called like Gate, and may be nil.
 	Started func(user uint32)

@@ -55,7 +55,7 @@ func (w *world) Sleep(ctx context.Context, d time.Duration) error {
 	return context.Cause(ctx)
 }
 
-// log is a recorder and a tap that keeps every event.
+// log is a load.Recorder and a load.Tap that keeps every event.
 type log struct {
 	now        func() core.Instant
 	released   []core.Instant

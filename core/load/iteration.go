@@ -25,7 +25,7 @@ const (
 	PerIteration = "iteration"
 )
 
-// FunctionPrefix begins the names of engines that run functions in Go: see package load at the root.
+// FunctionPrefix begins the names of engines that run a user's Go function: see the module's top-level package load.
 const FunctionPrefix = "function:"
 
 // Iteration describes an arrival that does more than send one fixed request. It may use a row of a data file, and it

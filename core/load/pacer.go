@@ -18,7 +18,7 @@ type Pacer struct {
 	next     uint64
 	total    uint64
 
-	of      *Assignment   // for its Changes and Ahead
+	of      *Assignment   // the assignment that is paced; it supplies Changes and Ahead
 	elapsed time.Duration // at the last call of Due
 }
 

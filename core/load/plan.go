@@ -48,8 +48,9 @@ type Plan struct {
 	// First is the Number of the first arrival of an open plan, at most 2^62. It lets a job continue the counters and
 	// data rows of an earlier job.
 	First uint64
-	// Done is set if users with Iterations were handed over from another worker. It has how many iterations each user
-	// of this part has started on earlier workers, as a sequence of varints.
+	// Done is set in a closed plan with Iterations whose users have moved here from another worker. For each user of
+	// this part, it has the number of iterations that the user has started on earlier workers, as a sequence of
+	// varints.
 	Done string
 }
 

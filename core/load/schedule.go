@@ -111,7 +111,7 @@ func (s *schedule) whole(end time.Duration) uint64 {
 	return s.random.count(func(point uint64) bool { return s.curve.fraction(point).less(area) })
 }
 
-// fraction returns the area that is point / 2^64 of the total.
+// fraction returns point / 2^64 of the total area under the rate curve. That area stands for all arrivals of the plan.
 func (c *curve) fraction(point uint64) uint128 {
 	high, middle, _ := c.total.mul(point)
 	return uint128{high, middle}

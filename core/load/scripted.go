@@ -33,7 +33,8 @@ type Tap interface {
 // NumberTap is a Tap that also sees the number of each arrival of an open plan.
 type NumberTap interface {
 	Tap
-	// Taken: the arrival with this Pacer.Number is due, and is released or not started.
+	// Taken: the arrival with this Pacer.Number has become due, and is about to be counted as released or as not
+	// started.
 	Taken(s stats.Stream, number uint64)
 }
 

@@ -132,7 +132,7 @@ func TestNothingIsReleasedAfterTheContextEnded(t *testing.T) {
 	w.at(core.Instant(1010*ms), func() { cancel(cause) })
 	a := assignment(100, 10*time.Second)
 	a.Drain = 90 * ms // not a whole number of steps
-	// Requests of the last 150 ms are in flight; the earlier half gets responses during the drain.
+	// Requests of the last 150 ms are in flight; the earlier half gets responses within a.Drain.
 	l, err := playUnder(t, ctx, w, load.Script{Latency: 150 * ms}, a)
 	require.ErrorIs(t, err, cause)
 	require.Equal(t, core.Instant(1000*ms), l.released[len(l.released)-1])
@@ -153,7 +153,7 @@ func TestEngineStopsAtOnceWithoutDrain(t *testing.T) {
 	require.Equal(t, 49, l.count(stats.Interrupted))
 }
 
-func TestGateIsAskedInTheStepThatReleases(t *testing.T) {
+func TestAssignmentGateIsCalledInTheStepThatSendsRequests(t *testing.T) {
 	cutOff := errors.New("cut off")
 	w := newWorld(1)
 	checkedAt := core.Instant(-1)
@@ -174,6 +174,7 @@ func TestGateIsAskedInTheStepThatReleases(t *testing.T) {
 	require.Less(t, l.released[len(l.released)-1], core.Instant(time.Second))
 }
 
+// The gate here is the callback Assignment.Gate. Once it returns an error, a user starts no further request.
 func TestAUserWithARequestInFlightNeedsTheGateForItsNextRequest(t *testing.T) {
 	cutOff := errors.New("cut off")
 	w := newWorld(1)
@@ -214,7 +215,7 @@ func TestGateIsNotCalledOnceAllArrivalsAreReleased(t *testing.T) {
 	require.Equal(t, 100, l.count(stats.OK))
 }
 
-func TestPausedNodeSendsLateAndSaysSo(t *testing.T) {
+func TestAPausedNodeSendsLateAndRecordsTheSendLag(t *testing.T) {
 	w := newWorld(1)
 	a := assignment(100, 10*time.Second)
 	a.MaxInFlight = 300
@@ -243,7 +244,7 @@ func TestArrivalsBeforeTheRunAreSentWhenItStarts(t *testing.T) {
 	require.Len(t, l.samples, 100)
 }
 
-func TestMisbehavingScriptsMisbehave(t *testing.T) {
+func TestAScriptCanMakeTheEnginePanicOrHang(t *testing.T) {
 	require.Panics(t, func() {
 		_, _ = play(t, newWorld(1), load.Script{PanicAt: 3}, assignment(10, time.Second))
 	})

@@ -69,7 +69,8 @@ func (t Target) credentials() *redact.Secrets {
 	return all
 }
 
-// ProvidesCredential reports whether a value is a credential by its name, or by the name that it has in a response.
+// ProvidesCredential reports whether a value that the target extracts from responses is a credential, judged by the
+// value's name, or by the name that it has in a response.
 func (t Target) ProvidesCredential(name string) bool {
 	for _, r := range t.Requests() {
 		for _, p := range r.Provide {

@@ -18,7 +18,7 @@ type Tally struct {
 	// may change once something is recorded.
 	Now       func() core.Instant
 	WarmUpEnd core.Instant
-	// Stalls are the stalls of the worker, by the clock of the samples.
+	// Stalls are the periods in which the worker's process did not run, by the clock of the samples.
 	Stalls stall.Log
 
 	position atomic.Uint64
@@ -100,7 +100,8 @@ func (t *Tally) Sending(step string) {
 	s.mu.Unlock()
 }
 
-// maxUsualDelay is the default of the threshold send_lag_p99.
+// maxUsualDelay is the longest send lag that is not taken for a stall of the worker. It equals the default of
+// send_lag_p99, the threshold in job files for how late requests may be sent.
 const maxUsualDelay = 100 * time.Millisecond
 
 // Request implements RequestRecorder.

@@ -51,7 +51,8 @@ func (c class) move(from, into *stats.Tally) bool {
 	return true
 }
 
-// withoutResponseTimes returns a copy of a tally that has only its counts, causes and generator delay.
+// withoutResponseTimes returns a copy of a tally that has only its counts, its causes, and the delays that the load
+// generator itself has caused.
 func withoutResponseTimes(t *stats.Tally) *stats.Tally {
 	counted := t.Clone()
 	counted.Measures = stats.Measures{SendLag: counted.Measures.SendLag}

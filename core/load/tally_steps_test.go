@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-func TestLateStepsDoNotDisplaceEarlyOnes(t *testing.T) {
+func TestTheFirstStepsOfATargetAreCountedByNameEvenIfOthersEndFirst(t *testing.T) {
 	steps := make([]load.Step, 2*stats.MaxSteps)
 	for i := range steps {
 		steps[i].Name = strconv.Itoa(i)

@@ -45,7 +45,7 @@ func (p Plan) done() (done progress.Users, ok bool) {
 	return progress.Decode(p.Done, p.Users(), p.Iterations)
 }
 
-// HasRest reports whether any load is left at an elapsed time, for a worker that starts the plan then.
+// HasRest reports whether any of the plan's load is left at an elapsed time, for a worker that starts the plan then.
 func (p Plan) HasRest(elapsed time.Duration) bool {
 	if p.Uncounted() || p.Changed() && !p.Closed {
 		return elapsed < p.Duration

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-func TestATargetIsFilledInWhereItSaysSo(t *testing.T) {
+func TestFillReplacesPlaceholdersInURLHeadersAndBody(t *testing.T) {
 	target := load.Target{
 		Method: "POST", URL: "http://t/${a.x}/${a.y}?q=${a.x}", Timeout: time.Second,
 		Headers: []load.Header{{Name: "Authorization", Value: "Bearer ${a.x}"}},
@@ -95,7 +95,7 @@ func TestTextThatLooksLikeAPlaceholderCanBeSent(t *testing.T) {
 	}
 }
 
-func TestPlaceholdersAreNamedWithoutTheirForm(t *testing.T) {
+func TestPlaceholderNamesOmitSuffixesSuchAsRaw(t *testing.T) {
 	target := load.Target{Body: []byte("${a.b|raw} ${a.b} ${!c.d} ${e} ${a.b|rwa}")}
 	require.Equal(t, []string{"a.b", "e", "a.b|rwa"}, target.Placeholders(), "nobody provides b|rwa: a slip is found")
 }

@@ -13,8 +13,8 @@ import (
 // maxAbsences bounds the absences in a heartbeat.
 const maxAbsences = 16
 
-// absences are the workers that were recently silent, were lost or have left. They are only for incident records. The
-// manager's task updates them.
+// absences are the workers that were recently silent, were lost or have left. They are only for the gate's record of
+// what has happened to a job: see package incident. The manager's task updates them.
 type absences struct {
 	list      []absence
 	published atomic.Pointer[incident.Record] // for the task that sends heartbeats to the gate; nil without absences

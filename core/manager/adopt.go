@@ -94,7 +94,9 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 		m.end(j) // end the job first, so that its attempts are not resumed below
 	}
 	m.extendJob(j, in.Deadline)
-	if !in.Clock.Measured { // The deadline may only seem to have passed, and the gate needs time to find that out.
+	// A gate that has restored the job may know its time only from the wall clock. The deadline may then only seem to
+	// have passed, and the gate needs time to find that out.
+	if !in.Clock.Measured {
 		m.extendJob(j, 0)
 	}
 	j.partial = in.More

@@ -30,7 +30,7 @@ const (
 	stateFinished                              // its worker ran it to its end; entries may still be in transit
 	stateClosing                               // it was given up or stopped early: the gate is asked to close it
 	stateConfirming                            // it has finished: the gate is asked to close it if entries are missing
-	stateAwaitingSuccessor                     // it is closed, and another attempt may run the remainder
+	stateAwaitingSuccessor                     // it is closed, and another attempt may run the rest of its plan
 	stateEnded                                 // nothing more is expected of it
 )
 
@@ -159,7 +159,7 @@ func (a *attempt) neverRan() { a.counted = &stats.Counts{} }
 // unconfirmed reports whether the attempt has finished, and the gate may still lack its last entries.
 func (a *attempt) unconfirmed() bool { return a.state == stateFinished && !a.applied }
 
-// isLater reports whether the attempt runs the remainder of an earlier attempt.
+// isLater reports whether the attempt is a successor: it runs the part of the plan that an earlier attempt has left.
 func (a *attempt) isLater() bool { return a.stream.Attempt > 1 }
 
 // willReport reports whether more entries of the attempt are expected.

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/transport/transporttest"
 )
 
-func TestOverTCPAManagerLeavesAStandbyAndNamesItsEndpointsPlace(t *testing.T) {
+func TestAManagerRedialsAfterAStandbyGateAndRegistersAUniquePlace(t *testing.T) {
 	balancer, err := transport.New(transport.Config{Name: "gates"})
 	require.NoError(t, err)
 	defer balancer.Kill()

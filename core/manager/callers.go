@@ -8,7 +8,7 @@ import (
 )
 
 // callers records since when workers have been calling a manager that does not lead. They do so only while their leader
-// does not respond. The manager's task writes it, and the gate task reads it.
+// does not respond. The manager's task writes it, and the task that sends heartbeats to the gate reads it.
 type callers struct{ first, last atomic.Int64 } // core.Instant; 0: no worker has called
 
 // callerHeartbeats is a duration, in heartbeat intervals. Workers that have not called for this long have found a

@@ -83,7 +83,8 @@ func TestAWorkersHealthFollowsFromTheTimeSinceItsHeartbeat(t *testing.T) {
 	}
 }
 
-// The hint is the newest window that all attempts have reported completely: see job.completeThrough.
+// The manager sends the gate a hint: the newest window that all attempts have reported completely. See
+// job.completeThrough.
 func TestAHintIsOfWhatEveryAttemptHasReported(t *testing.T) {
 	running := func(through int64) *attempt { return &attempt{reported: someEntries, through: through} }
 	final := func(through int64) *attempt {

@@ -35,7 +35,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	switch {
 	case in.Job == "" || in.Workflow.Cores == 0 || in.Workflow.Cores > maxCores:
 		return nil, rpc.Errorf(rpc.Invalid, "dispatch of %q with %d cores", in.Job, in.Workflow.Cores)
-	case in.Owner == nil: // gates report no edition, but all supported releases set Owner
+	case in.Owner == nil: // the gate predates the last release: all supported releases set Owner
 		return nil, rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("the gate"))
 	case j != nil && in.Token < j.token:
 		return nil, m.stale(j, in.Token)

@@ -127,9 +127,9 @@ func (m *Manager) recordHeartbeat(x *member, from core.Address, wall int64, leav
 	m.publish()
 }
 
-// recordClockOffset takes how far a worker's wall clock was ahead of this one, and warns once the offset has been
-// large for a while. A single heartbeat proves nothing: it seems to be from the past if one of the two
-// processes was paused while it was on its way.
+// recordClockOffset records how far a worker's wall clock was ahead of the manager's, and warns once the offset has
+// been large for a while. A single heartbeat proves nothing: it seems to be from the past if one of the two processes
+// was paused while it was on its way.
 func (m *Manager) recordClockOffset(x *member, offset time.Duration) {
 	switch {
 	case offset.Abs() < jobclock.MinReported:

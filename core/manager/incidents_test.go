@@ -282,7 +282,7 @@ func TestAManagerThatCannotServeSaysWhy(t *testing.T) {
 	})
 }
 
-// A simulation that takes a rare branch without an effect tests less than it reports.
+// Each rare branch must really change the configuration. Otherwise a simulation would report coverage that it lacks.
 func TestRareBranchesShrinkTheConfiguration(t *testing.T) {
 	taken := []string{
 		"manager/short-command-queue", "manager/short-stop", "manager/small-relay-buffer", "manager/short-heartbeat",

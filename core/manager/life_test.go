@@ -35,7 +35,7 @@ func (s *stage) reportEnd(attempt uint32, ended protocol.Ended) {
 
 func (s *stage) last() protocol.Result { return s.results[len(s.results)-1] }
 
-func TestASuccessorSkipsTheTimeThatAGateHasLost(t *testing.T) {
+func TestASuccessorUsesTheManagersElapsedTimeIfTheGatesClockIsBehind(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.second(4)
 		s.start("j", 2)
@@ -47,7 +47,7 @@ func TestASuccessorSkipsTheTimeThatAGateHasLost(t *testing.T) {
 	})
 }
 
-func TestAnotherWorkerRunsTheRemainderOfALostWorker(t *testing.T) {
+func TestAnotherWorkerRunsTheRestOfALostWorkersPlan(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.second(4)
 		s.start("j", 2) // one core each: the script sees both as shard 0
@@ -70,7 +70,7 @@ func TestAnotherWorkerRunsTheRemainderOfALostWorker(t *testing.T) {
 	})
 }
 
-func TestAnAttemptThatIsHandedOverGoesOnAtOnce(t *testing.T) {
+func TestASuccessorStartsAtOnceIfTheWorkerReportsThatItStopped(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		value := []load.Value{{Name: "n", Value: "first"}}
@@ -117,7 +117,7 @@ func TestAWorkersNameBelongsToItsNewestProcess(t *testing.T) {
 	})
 }
 
-func TestARemainderWaitsForAWorkerUntilItsPlanEnds(t *testing.T) {
+func TestALostAttemptWaitsForAWorkerUntilItsPlanEnds(t *testing.T) {
 	playAll(t, stage{next: true, left: 20 * time.Second}, func(r *check.Run, s *stage) {
 		arrives := check.Draw(r, "a worker comes in time", true, false)
 		s.start("j", 1)
@@ -146,7 +146,7 @@ func TestARemainderWaitsForAWorkerUntilItsPlanEnds(t *testing.T) {
 	})
 }
 
-func TestARemainderThatTheGateDoesNotOpenIsLost(t *testing.T) {
+func TestAnAttemptIsLostIfTheGateOpensNoSuccessor(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute, refuseNext: true}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndCutOff, Rest: true})
@@ -158,7 +158,7 @@ func TestARemainderThatTheGateDoesNotOpenIsLost(t *testing.T) {
 	})
 }
 
-func TestAJobThatEndsWhileARemainderWaitsIsStopped(t *testing.T) {
+func TestAJobThatEndsWhileAnAttemptAwaitsASuccessorIsStopped(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.holdNext = check.Draw(r, "the gate is being asked", true, false)
 		s.start("j", 1)

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// The load that a lost worker has not run moves to the worker with the most free cores.
 func TestTheRestOfALostWorkerGoesWhereMostCoresAreFree(t *testing.T) {
 	all := members{
 		{name: "busy", cores: 64, held: 63, health: live}, {name: "gone", cores: 9, health: dead},

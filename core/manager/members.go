@@ -42,7 +42,8 @@ type member struct {
 	unverified  []stats.Stream // streams that it reported as running, not yet checked against the jobs
 	receivedAt  core.Instant   // when its last heartbeat arrived
 	answeredAt  core.Instant   // when a heartbeat was last acknowledged; refused ones do not count
-	// arrival is the last acknowledged heartbeat. Requests echo its stamp, so other tasks read it, too.
+	// arrival is the last acknowledged heartbeat. Requests to the worker echo its stamp, the worker's time of sending,
+	// so other tasks read it, too.
 	arrival atomic.Pointer[jobclock.Arrival]
 
 	health health

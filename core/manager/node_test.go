@@ -380,6 +380,7 @@ func TestCoresAreNotGivenTwiceToAWorkerThatComesBack(t *testing.T) {
 	})
 }
 
+// The worker is lost after the dispatch, but before the gate's Open request arrives.
 // The gate may have opened the attempt, so a new manager would start it beside the other job.
 func TestAnAttemptThatIsLostBeforeItsOpeningKeepsItsCores(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {

@@ -43,6 +43,7 @@ func TestALateRegistrationDoesNotKeepOutAWorkerThatWasGivenUp(t *testing.T) {
 	})
 }
 
+// An Open request that arrives before the Adopt request of its share is applied after the adoption.
 // The gate built the Adopt request before it opened the share, and repeats both requests until they are acknowledged.
 func TestAnOpeningThatOvertakesAnAdoptionIsKept(t *testing.T) {
 	unopened := func(s *stage) *protocol.Adopt {

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// maxSmallTarget is the size in bytes up to which a workflow's target only travels with the request to run it.
+	// maxSmallTarget is the size in bytes up to which a workflow's target (load.Target) is sent only within the request
+	// to run it. A larger target is sent ahead: see delivery.
 	maxSmallTarget = 16 << 10
 	// maxDispatchHold is how long a dispatch waits for its deliveries, so that on a fast link the gate need not repeat
 	// the dispatch.

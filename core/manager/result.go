@@ -46,9 +46,9 @@ func equal(a, b protocol.Result) bool {
 	return string(wire.Marshal(&a)) == string(wire.Marshal(&b))
 }
 
-// describe combines the ends of the current attempts: lost if all are, failed if one is, stopped early if one is, else
-// completed. The result does not show that a successor ran the remainder of a lost attempt; the gate's accounting shows
-// that.
+// describe combines the end states of the current attempts into the share's state: lost if all attempts are lost,
+// failed if one has failed, stopped if one has stopped early, else completed. The result does not show that a successor
+// ran the rest of a lost attempt's plan; the gate's accounting shows that.
 func (s *share) describe(datacenter string) protocol.Result {
 	r := protocol.Result{
 		Job: s.job.id, Workflow: s.workflow.Name, Datacenter: datacenter, State: protocol.EndCompleted,
@@ -77,7 +77,7 @@ func (s *share) describe(datacenter string) protocol.Result {
 	return r
 }
 
-// leftRemainder reports whether an attempt's worker left a remainder that nobody ran.
+// leftRemainder reports whether an attempt that ended in this state has left a part of its plan that nobody ran.
 func leftRemainder(end protocol.EndState) bool {
 	return end == protocol.EndLost || end == protocol.EndCutOff || end == protocol.EndLeft
 }

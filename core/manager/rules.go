@@ -42,7 +42,8 @@ func newRules(m *Manager) *rules {
 	return r
 }
 
-// beliefs lists what the manager believes about the gate and its workers.
+// beliefs lists what the manager's state assumes about the gate and its workers. The run fails if the messages that
+// were really sent and received do not support an assumption: see duty.Evidence.
 func (r *rules) beliefs() {
 	m, e := r.m, &r.calls.Evidence
 	e.BelievesUpTo(&e.Leader, duty.Acknowledged, m.gateAnsweredAt.Load())

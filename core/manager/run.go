@@ -74,7 +74,7 @@ func (m *Manager) callRun(
 			}
 			return nil
 		})
-		// The request is made after the transfer, because its stamp and its times must be fresh.
+		// Build the request after the transfer, because its heartbeat stamp and its times must be current.
 		ctx, cancel, err := m.node.Preload(ctx, to, core.Normal, &a.share.workflow.Target)
 		defer cancel()
 		if err != nil {

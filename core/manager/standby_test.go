@@ -173,6 +173,7 @@ func TestTheLoadOfWorkersThatHaveCertainlyEndedContinuesAtOnce(t *testing.T) {
 	})
 }
 
+// A dispatch from a restarted gate is refused as Busy until the manager has that gate's GateHello.
 func TestADispatchOfARestartedGateWaitsForItsHello(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		in := dispatchOf("j", 1, 5)

@@ -34,7 +34,8 @@ func (k *stopKeeper) needsGates(now core.Instant) bool {
 	return k.hasOrdersToExchange() || len(k.interim.Since(0, now)) > 0
 }
 
-// gatherFor is how long a manager holds back the first interim totals of a job, until all its workers have sent theirs.
+// gatherFor is how long a manager delays the first interim totals of a job, until all its workers have sent theirs.
+// Workers send such running totals while no gate acknowledges their entries: see measured.Interim.
 const gatherFor = 500 * time.Millisecond
 
 // requests returns what every gate is to be sent now. Interim totals may be large, so orders do not travel with them.

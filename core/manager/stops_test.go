@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// An order is a job cancellation (stops.Order). The manager accepts it from a worker only with a gate's signature.
 func TestAWorkerPassesOnOnlyOrdersThatAGateHasSigned(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
@@ -69,6 +70,7 @@ func TestAWorkerThatIsRefusedStillGetsTheOrders(t *testing.T) {
 	})
 }
 
+// The manager exchanges job cancellations ("stops") with a standby gate before it moves on to another gate.
 // Leaving closes the connection, which would lose the response with a cancellation.
 func TestAManagerLeavesAStandbyOnlyAfterItsExchangeOfStops(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {

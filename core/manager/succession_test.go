@@ -109,7 +109,7 @@ func TestAWorkerThatWasGivenUpAndReportsItsEndIsNotWaitedFor(t *testing.T) {
 	})
 }
 
-func TestAWorkerThatIsLostBeforeTheOpeningHasSentNothing(t *testing.T) {
+func TestAWorkerThatIsLostBeforeTheOpenRequestHasSentNothing(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("j", 1, 5)
 		require.NoError(r, err)

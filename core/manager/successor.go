@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// successor is the state of a closed attempt that waits for a worker to run the remainder of the plan.
+// successor is the state of a closed attempt that waits for a worker to run the remainder: the part of the shard's plan
+// that the attempt has not run.
 type successor struct {
 	endsAt core.Instant // when the shard's plan ends
 	next   *attempt     // the attempt that the gate was asked to open; nil until a worker may take over

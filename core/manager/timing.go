@@ -12,7 +12,7 @@ import (
 type timing struct {
 	clock  jobclock.Bounds
 	warmUp time.Duration
-	stamp  core.Instant // stamp of the heartbeat whose response had the clock reading
+	stamp  core.Instant // when the manager sent the heartbeat to which the gate's reading of the clock refers
 	// lead is how far followWorker has advanced the clock. catchUp subtracts it, so no suspension counts twice.
 	lead time.Duration
 	// doubted means that clock is from a gate that has just restored the job, and may be wrong: see correctTiming.
@@ -31,8 +31,8 @@ func (m *Manager) setTiming(j *job, reading jobclock.Reading, warmUp time.Durati
 }
 
 // correctTiming sets back the clock of a job if the time that a worker has reported shows that the gate's wall clock is
-// ahead. It tolerates a difference up to the age of the report, which dates at the earliest from about the manager's
-// reading of the clock, or from the oldest report in the relay buffer.
+// ahead. The worker's time may simply be out of date, so a difference up to the age of its report is tolerated. That
+// age counts from about when the manager read the clock, or from the arrival of the oldest report in the relay buffer.
 func (m *Manager) correctTiming(j *job, ofWorker stats.Time) {
 	t, now := j.timing.Load(), m.env.Now()
 	ahead := t.clock.TimeOf(j.id, now).Earliest.Sub(ofWorker)

@@ -126,7 +126,7 @@ func TestAFullBufferRaisesTheLevelAtOnceAndDropsReports(t *testing.T) {
 	})
 }
 
-func TestWorkersGetTheLevelOfTheGateAndOfOutsidePressure(t *testing.T) {
+func TestWorkersGetTheBackpressureOfTheGateAndOfExtraFill(t *testing.T) {
 	const unknown = backpressure.Reject + 1
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
 		for _, c := range []struct {
@@ -231,7 +231,7 @@ func TestAManagerWakesByItselfWhenAWorkerIsSilent(t *testing.T) {
 	})
 }
 
-func TestAManagerWakesByItselfWhenARemainderIsOver(t *testing.T) {
+func TestAManagerWakesByItselfWhenThePlanOfAWaitingAttemptEnds(t *testing.T) {
 	asleep(t, stage{next: true, left: 5 * time.Second}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Leaving: true})
@@ -270,7 +270,7 @@ func TestAWorkerOfAnEndedJobIsAskedAtIntervals(t *testing.T) {
 	})
 }
 
-func TestAManagerThatLeavesRelaysWhatItHasAndWaitsForNoShareThatHasEnded(t *testing.T) {
+func TestAStoppingManagerRelaysItsReportsAndDoesNotWaitForEndedShares(t *testing.T) {
 	asleep(t, stage{}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("j", 1, 5)
 		require.NoError(r, err)
@@ -290,7 +290,7 @@ func (s *stage) open(changes []load.Change) error {
 	return s.send(protocol.MethodOpen, &protocol.Open{Job: "j", Token: 5, Workflow: "wf", Changes: changes})
 }
 
-func TestWhatChangesDuringARunRequestFollowsIt(t *testing.T) {
+func TestChangesDuringARunRequestAreSentAfterItsResponse(t *testing.T) {
 	playExact(t, stage{slowRun: time.Second}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(moment)

@@ -70,7 +70,7 @@ type AdoptedAttempt struct {
 	Elapsed time.Duration // elapsed time of the plan when sent, counted from the opening; 0 in a first attempt
 	Final   bool          // the gate has applied the attempt's final entry
 	Closed  bool          // the attempt was closed before its final entry
-	Next    bool          // Closed, and a successor may run the remainder
+	Next    bool          // Closed, and a successor may run the rest of the plan
 	Left    time.Duration // with Next: time until nothing remains of the plan
 	Cores   uint32        // cores allocated on its worker; 0 in a first attempt, which has its shard's cores
 	Ahead   uint64        // as in load.Assignment

@@ -85,7 +85,7 @@ type Open struct {
 	Workflow string
 	Attempts []Attempt
 	Changes  []load.Change  // all changes so far, so a longer list is newer
-	Measure  *measured.Rule // nil if the job keeps no measured totals
+	Measure  *measured.Rule // which requests count for thresholds; nil if the job keeps no such totals
 	Ended    bool           // the job has ended since, so no load may start
 	GivenUp  bool           // the gate has given up the workflow, so its load must stop
 }
@@ -130,8 +130,8 @@ type Run struct {
 	Cores       uint32
 	Windows     stats.Config
 	Deadline    time.Duration // time until the job's deadline
-	// Elapsed is how much of the shard's plan has elapsed when the attempt starts. The attempt runs the remainder.
-	// 0 in a first attempt.
+	// Elapsed is how much of the shard's plan has elapsed when the attempt starts. The attempt runs the rest of the
+	// plan. 0 in a first attempt.
 	Elapsed time.Duration
 	Stamp   uint64 // stamp of the worker's newest heartbeat that its manager has received
 	// Silence is as in Split.

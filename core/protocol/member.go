@@ -25,7 +25,8 @@ type ManagerHello struct {
 	// GateTimeout is how long the manager keeps responding to its workers while no gate responds to the manager.
 	GateTimeout time.Duration
 
-	// The number of its workers, and its settings, are only for incident records.
+	// The number of its workers, and its settings, are only for the gate's record of what has happened to a job: see
+	// package incident.
 	Workers                         uint32
 	Dead, Grace, GateTimeoutSetting time.Duration
 	// GateSilence is the time since a gate last responded to this manager as the leader; 0: never. Incident records use
@@ -101,7 +102,8 @@ type ManagerHeartbeat struct {
 	// Their times are Unix milliseconds of the manager's wall clock. It is a pointer, not a slice, so that heartbeats
 	// stay comparable with ==.
 	Absences *incident.Record
-	// Stamp has a meaning for the manager only. The gate returns it with readings of its jobs' clocks.
+	// Stamp identifies this heartbeat, and has a meaning for the manager only. When the gate sends the time of a job's
+	// clock, it names by this stamp the heartbeat at whose arrival it has read the clock.
 	Stamp uint64
 }
 

@@ -58,7 +58,7 @@ func TestADatacentersRequestsDefaultToItsArrivals(t *testing.T) {
 	}
 }
 
-func TestNoIterationOfAJobCountsAsARequest(t *testing.T) {
+func TestAJobResultCountsRequestsRatherThanIterations(t *testing.T) {
 	plain := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}}
 	measured := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}, Requests: requestsOK(3)}
 	older := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}, Steps: stats.Steps{

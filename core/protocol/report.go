@@ -19,7 +19,7 @@ type Report struct {
 	Worker      string
 	Incarnation uint64
 	Entries     []stats.Entry
-	Interim     []measured.Interim // sent in place of entries while entries get no acknowledgement
+	Interim     []measured.Interim // running totals, sent in place of entries while those get no acknowledgement
 	Times       []jobclock.JobTime // times of the jobs in Entries, by the clocks of their attempts
 }
 
@@ -149,7 +149,8 @@ type CloseStream struct {
 	Counted stats.Counts
 	// Term is the term in which the manager leads: see GateHello. A request of an earlier term is refused.
 	Term uint64
-	// CutOff means that the worker has stopped because it got no responses. It is only for incident records.
+	// CutOff means that the worker has stopped because it got no responses. It is only for the gate's record of what
+	// has happened to the job: see package incident.
 	CutOff bool
 	// Elapsed is how much of the shard's plan has elapsed at least, by the manager's monotonic clock. A gate that
 	// has restored the job has only its wall clock for the time in which no gate ran.
@@ -175,7 +176,7 @@ func (m *CloseStream) Fields(c *wire.Coder) {
 // nothing; Final is set.
 type StreamClosed struct {
 	At       uint64 // number of the last applied entry
-	Position uint64 // schedule position applied: the remainder starts here
+	Position uint64 // schedule position applied: a successor continues from here
 	Final    bool   // applied through its final entry: nothing is missing
 	// Next means that a successor may be requested within Left. After that nothing of the plan remains.
 	Next bool

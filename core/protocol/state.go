@@ -41,7 +41,7 @@ const (
 	EndStopped            // stopped on request: the job ended or was cancelled
 	EndCutOff             // the worker stopped by itself: nobody acknowledged its heartbeats
 	EndLost               // the worker died
-	EndLeft               // the worker shut down, and left the remainder to another
+	EndLeft               // the worker shut down, and left the rest of its plan to another worker
 	EndSkipped            // it never started: a workflow that it waits for did not complete
 	EndCancelled          // its job was cancelled
 )
@@ -82,8 +82,8 @@ type LostPolicy uint8
 
 // The policies.
 const (
-	LostRedispatch LostPolicy = iota // another attempt runs the remainder
-	LostDegrade                      // the other workers continue, and the remainder is not sent
+	LostRedispatch LostPolicy = iota // another attempt runs the rest of the lost worker's plan
+	LostDegrade                      // the other workers continue, and the rest of that plan is not sent
 	LostFail                         // the job fails
 )
 

@@ -13,8 +13,8 @@ import (
 // StatusRequest asks for the current status of a job.
 type StatusRequest struct {
 	Job      string
-	Incident bool // asks for the incident record, without waiting for the ledger
-	Interim  bool // with Incident: asks for interim totals, even from a standby gate
+	Incident bool // asks for the job's incident.Record, without waiting for the ledger
+	Interim  bool // with Incident: asks for running totals (measured.Interim), even from a standby gate
 }
 
 // Fields implements wire.Message.
@@ -24,7 +24,8 @@ func (m *StatusRequest) Fields(c *wire.Coder) {
 	c.Bool(3, &m.Interim)
 }
 
-// JobStatus is a consistent snapshot of a job: it never holds a part of a merge.
+// JobStatus is a consistent snapshot of a job. The gate merges workers' statistics in batches, and a snapshot never has
+// only a part of a batch.
 type JobStatus struct {
 	Job       string
 	State     JobState

@@ -26,7 +26,7 @@ type Account struct {
 	Position uint64 // position in the schedule, as of entry Last
 	Final    bool   // its final entry was applied
 	Closed   bool
-	Broken   string // why an entry broke the stream; empty if none did
+	Broken   string // why an invalid entry made the gate refuse the stream; empty if none did
 
 	RefusedEntries uint64 // entries that came after the stream was closed
 	Answered       bool   // its worker reported its total counts after the close
@@ -154,7 +154,8 @@ func (c *Collector) requests() *Requests {
 // Publish updates s with everything applied since the last call, and with the causes of everything applied so far.
 func (c *Collector) Publish(s *Shared) { s.merge(c.TakeSlots(), c.Causes(), c.requests()) }
 
-// TakeSlots returns the slots that changed since the last call, for Shared.Merge.
+// TakeSlots returns, for Shared.Merge, the slots that changed since the last call. A Slot has the cumulative counts of
+// one stream.
 func (c *Collector) TakeSlots() []Slot {
 	slots := make([]Slot, len(c.changed))
 	for i, s := range c.changed {

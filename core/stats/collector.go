@@ -61,7 +61,7 @@ type Collector struct {
 	results [Results]uint64
 	evicted uint64
 	failed  int       // bytes of the failures of all groups
-	changed []*stream // streams whose slots have not been taken
+	changed []*stream // streams whose counts have changed since the last TakeSlots
 }
 
 // shard is a stream without its attempt.

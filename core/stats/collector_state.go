@@ -155,8 +155,8 @@ func (c *Collector) State() []byte {
 	return wire.Marshal(&s)
 }
 
-// RestoreCollector returns the collector of a job as it was when State returned its state. Every stream counts as
-// changed since its slot was taken. Errors match ErrInvalid or wire.ErrMalformed.
+// RestoreCollector returns the collector of a job as it was when State returned its state. The next call of TakeSlots
+// returns the counts of every stream. Errors match ErrInvalid or wire.ErrMalformed.
 func RestoreCollector(job string, config Config, state []byte) (*Collector, error) {
 	var s collectorState
 	var streams streamList

@@ -18,7 +18,7 @@ func (m *model) restore(t *rapid.T) {
 	m.owner = restored
 }
 
-func TestAStateThatDoesNotFitIsRefused(t *testing.T) {
+func TestRestoreCollectorRefusesAnInvalidState(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	c.Apply(opened(t, c, 0).report(0, 1), testSource, testStart)
 	state := c.State()

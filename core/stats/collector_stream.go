@@ -29,7 +29,7 @@ type stream struct {
 	refusals  uint64 // entries refused because it was closed
 	answered  bool
 	statement Counts // the total counts that the worker reported after the close
-	changed   bool   // its slot changed since it was last taken
+	changed   bool   // its counts have changed since the last TakeSlots
 }
 
 // Due is the number of arrivals of a shard's schedule that were due before the worker of its closed attempt had
@@ -46,7 +46,7 @@ type Closing struct {
 	Last     uint64 // the last number that was applied; nothing beyond it ever will be
 	Applied  Counts
 	Position uint64 // position in the schedule, as of the last applied entry
-	Final    bool   // its final entry was applied: there is no remainder
+	Final    bool   // its final entry was applied: nothing of the plan is left
 }
 
 // Open starts accepting entries of a stream from source. A shard's first attempt is 1; a later attempt may be opened

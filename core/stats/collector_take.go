@@ -85,7 +85,8 @@ func (c *Collector) copyWindow(w *window) *Window {
 	return v
 }
 
-// Logged records that the push with this revision of window k is in the push log.
+// Logged records that the push with this revision of window k is in the push log, the gate's list of pushes for
+// clients.
 func (c *Collector) Logged(k int64, revision uint32) {
 	if i, found := c.search(k); found {
 		w := c.held[i].w

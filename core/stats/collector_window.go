@@ -10,7 +10,7 @@ import (
 type window struct {
 	k        int64
 	revision uint32 // the revision when the window was last taken (see TakeClosed)
-	logged   uint32 // the greatest revision that is in the push log
+	logged   uint32 // the greatest revision that is in the gate's log of pushes to clients
 	dirty    bool   // changed since it was last taken
 	parts    []part // indexed by group; a part without entries is empty
 }

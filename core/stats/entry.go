@@ -28,8 +28,8 @@ type Entry struct {
 	Failures Failures  // examples of the causes
 	Followed Followed
 
-	// Divided means that the worker has separated the measured requests from unmeasured requests, such as those of the
-	// warm-up. It is false if the job keeps no measured totals.
+	// Divided means that the worker has separated the measured requests, by which the target is judged, from other
+	// requests, such as those of the warm-up. It is false if the job keeps no totals of measured requests.
 	Divided  bool
 	At       Time   // when a Divided entry was made, by the job's clock
 	Measured *Tally // as in Tally

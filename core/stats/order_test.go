@@ -79,7 +79,7 @@ func TestResultsAreSortedWhateverTheOrderOfOpening(t *testing.T) {
 	require.Equal(t, "east", c.TakeAll(testStart)[0].Parts[0].Datacenter)
 }
 
-func TestABrokenStreamStaysBrokenAtTheNextGate(t *testing.T) {
+func TestAStreamWithAnInvalidEntryIsStillRefusedAfterARestore(t *testing.T) {
 	for want, damage := range map[string]func(*Entry){
 		"causes of 2 arrivals": func(e *Entry) { e.Causes = Causes{{Count: 2}} },
 		"a phase has 2":        func(e *Entry) { e.Measures.Phases = &PhaseTimes{Connect: sketchWith(1, 2)} },

@@ -49,8 +49,8 @@ func (o *Outbox) Advance(position uint64) { o.position = max(o.position, positio
 // Follow sets how the stream has followed its plan, for the next entries.
 func (o *Outbox) Follow(f Followed) { o.followed = f }
 
-// Cut makes entries of the windows that have ended at now. A window in which nothing happened gets an entry too,
-// which shows that the stream is alive. Windows that passed without a call (a paused process) get none.
+// Cut turns the counts of the windows that have ended at now into entries. A window in which nothing happened gets an
+// entry too, which shows that the stream is alive. Windows that passed without a call (a paused process) get none.
 func (o *Outbox) Cut(now time.Duration) {
 	if o.finished {
 		return

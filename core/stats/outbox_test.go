@@ -99,6 +99,7 @@ func TestOutboxKeepsItsBoundsAndMergesTheTwoOldestUnsent(t *testing.T) {
 	require.EqualValues(t, 4, merged.Measures.Latency.Count())
 }
 
+// The sequence number of an entry is used again only if the entry was certainly not delivered.
 func TestOnlyADefiniteErrorTakesANumberBack(t *testing.T) {
 	box := newTestOutbox(t, 8, 2)
 	run(box, 2)
@@ -201,7 +202,7 @@ func TestOutboxIsDoneWhenItsFinalEntryIsDurable(t *testing.T) {
 	require.True(t, box.Done())
 }
 
-func TestAnOutboxThatLeavesARemainderHasNoFinalEntry(t *testing.T) {
+func TestAnOutboxThatEndsBeforeItsPlanHasNoFinalEntry(t *testing.T) {
 	box := newTestOutbox(t, 8, 8)
 	run(box, 1)
 	box.Record(windowSize+1, Sample{})

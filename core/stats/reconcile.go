@@ -18,7 +18,7 @@ type Plan struct {
 	Arrivals   uint64
 	Uncounted  bool
 	NotRun     bool // it was never started, and never will be
-	Outdated   bool // its last attempt finished without learning of a plan change, so nobody runs the remainder
+	Outdated   bool // its last attempt finished without learning of a plan change, so the added load is not run
 
 	// The load of an uncounted plan, as in Line.
 	UserTime, UserTimeLost, UserTimeStalled uint64

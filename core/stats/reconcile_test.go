@@ -191,7 +191,7 @@ func reconciled(t *testing.T, accounts []Account, want Line, balanced bool) {
 	require.Equal(t, r, back)
 }
 
-func TestAClosedModelHasNoPlanButStillSaysWhatIsUnknown(t *testing.T) {
+func TestUnknownRequestsAreReportedEvenWithoutAPlannedCount(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s, fine := opened(t, c, 0), opened(t, c, 1)
 	c.Apply(s.report(0, 5), testSource, at(0))
@@ -315,7 +315,7 @@ func TestWindowsTileTimeAlsoBefore1970(t *testing.T) {
 
 // A shard that was never started has certainly sent nothing: a job that was skipped, or cancelled in the queue,
 // lacks no arrivals.
-func TestWhatWasNeverStartedIsNotMissing(t *testing.T) {
+func TestArrivalsOfAShardThatNeverStartedDoNotCountAsMissing(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	accounting := c.Books()
 	plan := Plan{Datacenter: "east", Workflow: "browse", Arrivals: 20, NotRun: true}

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// Shared holds a job's slots for concurrent readers and writers. A reader gets a Snapshot: the state after a whole
-// number of merges, which never changes. The zero value is empty and ready for use.
+// Shared holds a job's slots, the cumulative counts of each stream, for concurrent readers and writers. A reader gets a
+// Snapshot: the state after a whole number of merges, which never changes. The zero value is empty and ready for use.
 type Shared struct{ current atomic.Pointer[Snapshot] }
 
 // Snapshot is an immutable set of slots.

@@ -149,6 +149,7 @@ func TestSharedIsLinearizableForConcurrentReadersAndWriters(t *testing.T) {
 	require.True(t, porcupine.CheckOperations(model, history))
 }
 
+// Concurrent calls of Shared.Merge do not overwrite each other's updates.
 func TestNoMergeIsLostToAnother(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	var (

@@ -71,7 +71,7 @@ func TestAWorkflowHasABoundedNumberOfSteps(t *testing.T) {
 	require.EqualValues(t, 2*(MaxSteps+10), sum, "none is lost")
 }
 
-func TestOtherStepsTakeNoPlaceOfANamedStep(t *testing.T) {
+func TestTheOtherStepsBucketDoesNotCountTowardMaxSteps(t *testing.T) {
 	var tally Tally
 	tally.Step(OtherSteps, Sample{})
 	for i := range MaxSteps + 1 {

@@ -4,8 +4,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Window is the complete value of window K in one revision, from all streams. A greater revision replaces a smaller
-// one; they are never added. It shares no memory with the Collector.
+// Window is the complete value of window K in one revision, from all streams. A late entry causes a new revision. A
+// greater revision replaces a smaller one; they are never added. It shares no memory with the Collector.
 type Window struct {
 	K        int64
 	Revision uint32 // from 1; increases by one each time the Collector returns the window

@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// The reasons for which an attempt may send no more requests.
+// The reasons for which an attempt may send no more requests. The part of its plan that it then leaves unsent is called
+// its remainder.
 var (
 	errCutOff   = errors.New("no manager responded for too long")
 	errNoGate   = errors.New("no gate responded")
@@ -41,7 +42,7 @@ type attempt struct {
 	soFar       soFar
 	window      int64        // the window of the last call of absorb
 	hasSteps    bool         // its engine has recorded steps, or requests of iterations
-	hasParts    bool         // its entries may have a measured part, or requests in flight
+	hasParts    bool         // its entries may have stats.Entry.Measured or stats.Entry.Waiting
 	hasFailures bool         // it has recorded failures with their replies
 	deadline    atomic.Int64 // core.Instant
 	began       core.Instant
@@ -233,7 +234,8 @@ func (a *attempt) absorb(now core.Instant) {
 	a.outbox.Follow(a.followed(now))
 	position, _ := a.tally.Drain(&a.recorded)
 	a.hasSteps = a.hasSteps || a.recorded.HasIterations()
-	// Skip Go workloads: they record a request only when the next starts, so a pause would look like a hang.
+	// Skip workloads that are Go functions: they record a request only when the next starts, so a pause would look like
+	// a hang.
 	if a.run.Measure != nil && !strings.HasPrefix(a.run.Engine, load.FunctionPrefix) {
 		iterates := a.run.Target.Iteration != nil && len(a.run.Target.Iteration.Steps) > 0
 		a.recorded.Waiting = a.inFlight.update(now, a.tally.WarmUpEnd, &a.recorded, position, iterates)

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// running returns the reply to a manager's run request. An attempt with a remainder is not reported as ended
-// before all its entries are durable: a successor's start depends on them.
+// running returns the reply to a manager's run request. An attempt with a remainder, a part of its plan that it has not
+// run, is not reported as ended before all its entries are durable: a successor's start depends on them.
 func (a *attempt) running() protocol.Running {
 	if !a.hasEnded() || a.remainder && !a.outbox.Done() {
 		return protocol.Running{}

@@ -8,8 +8,8 @@ const (
 	stateRunning attemptState = iota
 	// stateStopping: its engine was requested to stop, and may still wait for replies to its requests.
 	stateStopping
-	// stateDraining: its engine has ended and left a remainder of the plan. The manager is informed once the gate has
-	// all entries, because the start of a successor depends on them.
+	// stateDraining: its engine has ended, and left a part of the plan for a successor to run. The manager is informed
+	// once the gate has all entries, because the start of a successor depends on them.
 	stateDraining
 	// stateReporting: a task is reporting its end to the manager.
 	stateReporting

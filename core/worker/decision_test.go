@@ -134,7 +134,7 @@ func absorbing(t *testing.T, at ...core.Instant) []*stats.Entry {
 	return outbox.Batch(time.Duration(at[len(at)-1]), 100)
 }
 
-func TestWhatAWindowRecordedIsCountedInIt(t *testing.T) {
+func TestRequestsCountInTheWindowInWhichTheyWereRecorded(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		at   []core.Instant

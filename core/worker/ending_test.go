@@ -41,7 +41,7 @@ func TestTheFirstReasonToStopDecidesHowAnAttemptEnds(t *testing.T) {
 	})
 }
 
-func TestAnAttemptThatIsCutOffLeavesARemainderOnlyIfItsPlanHasOne(t *testing.T) {
+func TestACutOffAttemptNeedsASuccessorOnlyIfItsPlanHasLoadLeft(t *testing.T) {
 	users := func(d time.Duration) load.Plan { return load.WithUsers(load.Stage{From: 1, To: 1, For: d}) }
 	for name, c := range map[string]struct {
 		plan load.Plan
@@ -105,7 +105,7 @@ func TestAnOutboxIsBoundedInBytes(t *testing.T) {
 	})
 }
 
-func TestAWorkerThatIsDisplacedWhileItLeavesKeepsItsFirstDeadline(t *testing.T) {
+func TestAWorkerThatIsReplacedDuringShutdownKeepsItsShutdownDeadline(t *testing.T) {
 	playExact(t, nil, func(r *check.Run, s *stage) {
 		s.times.Assigned = true
 		s.worker.Stop()
@@ -129,7 +129,7 @@ func TestNothingIsSentAfterTheDeadline(t *testing.T) {
 	})
 }
 
-func TestAClosedRemainderIsReportedByItsCountsAlone(t *testing.T) {
+func TestAStoppedAttemptThatTheGateClosesReportsOnlyItsCounts(t *testing.T) {
 	playExact(t, nil, func(r *check.Run, s *stage) {
 		s.marking = false
 		s.start(time.Minute)

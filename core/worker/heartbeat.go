@@ -24,12 +24,13 @@ type connection struct {
 	gateBoot   uint64        // boot id of the gate, from the last manager that responded
 	term       uint64        // term of the last manager that responded
 	interval   time.Duration // between heartbeats, as set by the manager
-	silence    time.Duration // the manager's silence timeout, as last logged
+	silence    time.Duration // the manager's limit on running load without an acknowledged heartbeat, as last logged
 	watch      jobclock.Watch
 }
 
-// heartbeatLoop registers at the manager and sends it heartbeats. Only an acknowledged heartbeat renews the leases. A
-// renewal counts from when the heartbeat was sent, because the manager's timeout starts no earlier than that.
+// heartbeatLoop registers at the manager and sends it heartbeats. Only an acknowledged heartbeat renews the leases,
+// without which attempts may send no load. A renewal counts from when the heartbeat was sent, because the manager's
+// timeout starts no earlier than that.
 func (w *Worker) heartbeatLoop() {
 	c := connection{interval: w.config.Heartbeat}
 	for w.ctx.Err() == nil {

@@ -11,6 +11,7 @@ import (
 
 const (
 	// interimAfter is how long entries may wait for an acknowledgement before the worker also sends interim totals.
+	// These running totals need no leading gate, so that a threshold can still abort the job.
 	interimAfter = 1500 * time.Millisecond
 	interimEvery = time.Second
 	// interimFor is how long the worker sends interim totals of an attempt that has ended.

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-func TestALeaseHoldsUntilNoHeartbeatWasAnsweredForItsSilence(t *testing.T) {
+func TestALeaseExpiresAfterItsTimeoutWithoutAnAcknowledgedHeartbeat(t *testing.T) {
 	var l leases
 	short, long := l.grant(0, 3*time.Second), l.grant(0, 10*time.Second)
 	require.True(t, l.holds(short, 3*second-1))
@@ -92,6 +92,7 @@ func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
 	})
 }
 
+// A reply that the manager has no gate stops only the attempts that began before the heartbeat was sent.
 // The manager may have responded to a heartbeat before its gate returned, and then requested an attempt.
 func TestWhatBeganAfterAHeartbeatIsNotStoppedByItsAnswer(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {

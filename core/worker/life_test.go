@@ -35,7 +35,7 @@ func TestAWorkerThatNobodyAnswersStopsByItself(t *testing.T) {
 	})
 }
 
-func TestAllThatRanIsReportedOnceItHasEnded(t *testing.T) {
+func TestACompletedAttemptReportsAllItsRequests(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start(3 * time.Second)
@@ -56,6 +56,7 @@ func TestAllThatRanIsReportedOnceItHasEnded(t *testing.T) {
 	})
 }
 
+// A run request that was delayed for too long is refused.
 // Its manager may have given the worker up since, and another worker may be running the attempt.
 func TestAnOrderThatWasHeldUpForTooLongIsNotFollowed(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
@@ -172,7 +173,7 @@ func TestAWorkerThatIsAskedToStopHandsOverWhatItHasNotFinished(t *testing.T) {
 	})
 }
 
-func TestARemainderIsHandedOverOnlyOnceAllEntriesAreDurable(t *testing.T) {
+func TestUnfinishedLoadIsHandedOverOnlyOnceAllEntriesAreDurable(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)
 		s.sleep(2 * time.Second)
@@ -221,7 +222,7 @@ func TestNothingIsSentOnceALeaseHasEnded(t *testing.T) {
 	})
 }
 
-func TestALaterAttemptRunsTheRemainder(t *testing.T) {
+func TestASuccessorRunsOnlyTheRestOfThePlan(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		later := s.request(10 * time.Second)
 		later.Elapsed = 7 * time.Second

@@ -127,6 +127,7 @@ func TestAWorkerWhoseOwnTaskIsBusyTriesToRegisterAgain(t *testing.T) {
 	})
 }
 
+// When a lease ends, the attempt's error says whether the manager lacked a gate, or no manager responded.
 func TestLoadThatStopsNamesTheGateIfAManagerHadNone(t *testing.T) {
 	for want, returns := range map[string]bool{"no gate responded": false, "no manager responded for too long": true} {
 		playExact(t, withStandby, func(r *check.Run, s *stage) {

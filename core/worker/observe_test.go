@@ -214,7 +214,7 @@ func TestAWorkerThatCannotServeSaysWhy(t *testing.T) {
 	})
 }
 
-// A simulation that takes a rare branch without an effect tests less than it reports.
+// Each rare branch must really change the configuration. Otherwise a simulation would report coverage that it lacks.
 func TestRareBranchesShrinkTheConfiguration(t *testing.T) {
 	playExact(t, nil, func(r *check.Run, s *stage) {
 		c := s.at.config

@@ -85,7 +85,7 @@ func (a *attempt) maxEntry() int {
 		size += maxSteps
 	}
 	if a.hasParts {
-		// The measured part and the times of requests in flight may each be as large as the rest of the entry.
+		// Entry.Measured and Entry.Waiting may each be as large as the rest of the entry.
 		size *= 3
 	}
 	if a.hasFailures {

@@ -31,7 +31,7 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 		return none, rpc.Errorf(rpc.NotFound, "worker %s: incarnation %d is gone", w.config.Name,
 			run.Incarnation)
 	}
-	if run.Owner == nil { // managers report no edition, but all supported releases set Owner
+	if run.Owner == nil { // the manager predates the last release: all supported releases set Owner
 		return none, rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("the manager of worker "+w.config.Name))
 	}
 	if a := w.find(run.Stream); a != nil && run.Token < a.run.Token {

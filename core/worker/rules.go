@@ -24,7 +24,7 @@ type rules struct {
 	refused  []*lease   // leases not renewed for lack of a gate, since the last acknowledged heartbeat
 }
 
-// watched is an attempt, with what the rules know of the messages about it.
+// watched is an attempt, with its claims: what the messages that were really sent and received have shown about it.
 type watched struct {
 	*attempt
 	claims   *duty.Claims
@@ -44,7 +44,8 @@ func newRules(w *Worker) *rules {
 	return r
 }
 
-// beliefs lists what the worker believes about its manager and the gate.
+// beliefs lists what the worker's state assumes about its manager and the gate. The run fails if the messages that were
+// really sent and received do not support an assumption: see duty.Evidence.
 func (r *rules) beliefs() {
 	w, e := r.w, &r.calls.Evidence
 	e.BelievesUpTo(&e.Leader, duty.Acknowledged, w.leases.answered.Load())

@@ -17,7 +17,7 @@ type planClock struct {
 	lost atomic.Int64 // time.Duration: how long the machine was suspended
 
 	// The fields below are owned by the streams task.
-	lead         time.Duration // the part of lost that no jobclock.Pulse of a manager has confirmed
+	lead         time.Duration // the part of lost that no manager's clock (jobclock.Pulse) has confirmed
 	wallStep     time.Duration // the last jump of the wall clock since the attempt began
 	comparedWith uint64        // the manager whose time of the job was last compared with this clock
 }
@@ -42,8 +42,9 @@ func (w *Worker) catchUp(lost time.Duration, sent core.Instant) {
 }
 
 // compareClocks advances the clocks of attempts that a new manager finds behind their jobs' clocks. This detects a
-// suspension during a failover, which the pulses of that manager cannot reveal. source identifies the manager, and
-// received is when its times have arrived.
+// suspension during a failover. The new manager's heartbeat responses cannot reveal it, because the worker has no
+// reading of that manager's clock from before. source identifies the manager, and received is when its times have
+// arrived.
 func (w *Worker) compareClocks(times []jobclock.JobTime, source uint64, received core.Instant) {
 	w.checkWall(w.env.Now())
 	for _, a := range w.attempts {

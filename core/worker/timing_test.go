@@ -200,7 +200,7 @@ type quietEnv struct{ core.Env }
 
 func (quietEnv) Rare(string) bool { return false }
 
-func TestAWorkerThatLeavesEndsAsSoonAsItsLoadHas(t *testing.T) {
+func TestAStoppingWorkerExitsAsSoonAsItsLoadHasEnded(t *testing.T) {
 	playExact(t, rareHeartbeats, func(r *check.Run, s *stage) {
 		s.times.Assigned = true
 		s.start(2 * time.Second)

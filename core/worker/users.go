@@ -14,8 +14,8 @@ import (
 // and only make the times of the requests in flight uncertain.
 const minUserStall = time.Second
 
-// users is how far the users of an attempt have come. The gate needs that to notice users who do not run, and to have a
-// successor continue.
+// users is the progress of the virtual users of an attempt with a closed plan. The gate needs it to notice users who do
+// not run, and to have a successor continue.
 type users struct {
 	through      core.Instant // an instant of planClock; earlier stalls are in the fields below, or in the warm-up
 	stalled      uint64       // user-milliseconds
@@ -53,7 +53,7 @@ func (a *attempt) followed(now core.Instant) stats.Followed {
 	return f
 }
 
-// leaveRemainder cuts the last entry of an attempt whose plan a successor may continue.
+// leaveRemainder makes the last entry of an attempt that stops early, so that a successor may run the rest of its plan.
 func (a *attempt) leaveRemainder(now core.Instant) {
 	f := a.followed(now)
 	f.Done = a.users.started.Encode()

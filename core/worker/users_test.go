@@ -20,6 +20,7 @@ func (s *stage) withUsers(d time.Duration) *protocol.Run {
 	return request
 }
 
+// The worker's process is paused for 4 s, and its entries report that stall.
 func TestAWorkerReportsThatItStoodStill(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.callRun(s.withUsers(10 * time.Second))

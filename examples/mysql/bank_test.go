@@ -16,11 +16,11 @@ import (
 func TestBugLostUpdate(t *testing.T)   { depositUnderFaults(t, "lost-update") }
 func TestFixedLostUpdate(t *testing.T) { depositUnderFaults(t, "") }
 
-// With the value 2, the server syncs its log once a second, and not at each commit.
+// With innodb_flush_log_at_trx_commit=2, the server syncs its log once a second, and not at each commit.
 func TestBugLateFlush(t *testing.T)   { depositAndCutPower(t, "2") }
 func TestFixedLateFlush(t *testing.T) { depositAndCutPower(t, "1") }
 
-// The ready-made checks need only requests, and no assertion.
+// The ready-made checks of package cluster need only requests, and no assertion.
 func TestReadyLostUpdate(t *testing.T)        { depositsInOrder(t, "lost-update") }
 func TestFixedReadyLostUpdate(t *testing.T)   { depositsInOrder(t, "") }
 func TestReadyDoubleCharge(t *testing.T)      { chargeOnce(t, "double-charge") }

@@ -35,7 +35,7 @@ func startNode(n *cluster.Node, args []string) {
 func startRust(n *cluster.Node, args []string) { n.StartServer("built/bank", args...) }
 
 func startJava(n *cluster.Node, args []string) {
-	// These options only make the start cheaper, which each run repeats.
+	// These options only speed up the start of the JVM, which each run repeats.
 	options := []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx128m"}
 	n.StartServer("java", append(append(options, "-cp", "built:/usr/share/java/postgresql.jar", "Bank"), args...)...)
 }

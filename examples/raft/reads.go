@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// lease is how long a leader trusts a confirmation. This is a bug: the other servers can elect a new leader sooner.
+// lease is how long a leader assumes, without asking, that it still leads. This is a bug: an election can be faster.
 const lease = 5 * time.Second
 
 // confirmation returns what a server calls before it serves a read from its list. Only "barrier" is correct. With the

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// bodyInterval is how often a body that has not returned is checked for a deadlock.
+// bodyInterval is how often the body, the function of a scenario, is checked for a deadlock until it returns.
 const bodyInterval = 100 * time.Millisecond
 
 // awaitBody waits for the end of the body.

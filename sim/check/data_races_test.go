@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// racingClients has two clients that share a counter, with calls of the Run and of a History on both sides of it.
+// racingClients has two clients that share a counter. They call the Run and a History before and after each access.
 func racingClients(config sim.Config) explore.Scenario {
 	return check.Scenario("clients", func(r *check.Run) {
 		w, history, count := r.World(config), r.NewHistory(), 0
@@ -72,7 +72,7 @@ func pooling() explore.Scenario {
 	})
 }
 
-func TestDataRacesKeepTheFailuresThatNeedAPool(t *testing.T) {
+func TestRaceDetectionDoesNotHideFailuresThatNeedASyncPool(t *testing.T) {
 	campaign := explore.Campaign{Scenarios: []explore.Scenario{pooling()}, Base: 1, Seeds: 20, Collect: true}
 	reports, err := campaign.Explore(t.Context())
 	require.NoError(t, err)

@@ -51,6 +51,7 @@ func TestCallThatNeverTookEffectIsSeenByNobody(t *testing.T) {
 	}
 }
 
+// For a call with a response, only its call and return are judged, and not the moment of TookEffect.
 func TestEffectOfAnAnsweredCallIsAHint(t *testing.T) {
 	// The server carries out a write after it has acknowledged it, and a read saw the value before that.
 	h := check.NewHistory(nil)
@@ -83,7 +84,7 @@ func TestRefusedCallThatTookEffectIsIllegal(t *testing.T) {
 	assert.Equal(t, "{1} of client 7 was refused, and took effect", o.Failure.Message)
 }
 
-func TestResolvedHistorySaysWhatHappened(t *testing.T) {
+func TestResolveVoidsOnlyOpenOperationsWithoutAnEffect(t *testing.T) {
 	h := check.NewHistory(nil)
 	h.Call(0, write{1}).TookEffect()
 	h.Call(1, write{2})

@@ -129,7 +129,7 @@ func TestDeferredCallThatBlocksNativelyFailsTheRun(t *testing.T) {
 	assert.Contains(t, o.Failure.Message, "task n2/boot")
 }
 
-func TestNothingOfADeadTaskIsSeenByTheBody(t *testing.T) {
+func TestDeferredCallsOfACrashedTaskDoNotAffectTheRun(t *testing.T) {
 	disk, boots := "", []string{}
 	o := run(func(r *check.Run) {
 		w := r.World(sim.Config{})

@@ -112,6 +112,7 @@ func recovering(serves, lasts time.Duration, healed check.Healed) explore.Outcom
 	})
 }
 
+// Eventually fails the run if its condition is not met in time.
 func TestEventuallyBreaksWhenItIsNotSoInTime(t *testing.T) {
 	o := recovering(8*time.Second, time.Minute, check.Healed{Within: 5 * time.Second})
 	require.NotNil(t, o.Failure)
@@ -122,7 +123,7 @@ func TestEventuallyBreaksWhenItIsNotSoInTime(t *testing.T) {
 	assert.Less(t, o.Virtual, 16*time.Second)
 }
 
-func TestEventuallyHoldsExcusesAndCounts(t *testing.T) {
+func TestEventuallyCountsHeldExcusedAndUnfinishedRuns(t *testing.T) {
 	for name, c := range map[string]struct {
 		serves, lasts time.Duration
 		excused       bool

@@ -107,11 +107,11 @@ func TestFailNowInTheBodyEndsIt(t *testing.T) {
 	assert.False(t, after)
 }
 
-func TestKeyIsOfTheCallerOfAHelper(t *testing.T) {
+func TestAFailureInAHelperIsAttributedToItsCaller(t *testing.T) {
 	failing := func(r *check.Run) { assertNothing(r) }
 	here := run(failing).Failure
 	require.NotNil(t, here)
-	assert.Contains(t, here.Function, "TestKeyIsOfTheCallerOfAHelper")
+	assert.Contains(t, here.Function, "TestAFailureInAHelperIsAttributedToItsCaller")
 }
 
 func assertNothing(r *check.Run) {
@@ -284,7 +284,7 @@ func (l lastFirst) Picker() choice.Picker { return l }
 
 func (lastFirst) Next(ready []choice.Ready, _ choice.Touched) int { return len(ready) - 1 }
 
-func TestSecondWorldUnderAPickerReplaysByItsOwnNames(t *testing.T) {
+func TestPicksOfASecondWorldReplayUnderTheirOwnKeys(t *testing.T) {
 	body := func(r *check.Run) {
 		for range 2 {
 			w := r.World(sim.Config{})

@@ -28,7 +28,7 @@ func napping(r *check.Run) *sim.World {
 	return w
 }
 
-// following counts steps, and checks that each question is asked in the step that it expects.
+// following is a chooser that counts steps, and checks that each choice is made in the step that it expects.
 type following struct {
 	choice.Seeded
 	world *sim.World

@@ -17,6 +17,7 @@ func TestKeyNamesKindStreamAndNumber(t *testing.T) {
 	require.Equal(t, "kind9", Kind(9).String())
 }
 
+// A question is one Choice that a Stream puts to a Chooser.
 func TestAskNumbersItsQuestions(t *testing.T) {
 	recorder := NewRecorder(last{})
 	s := NewStream(Fault, "a>b")
@@ -162,7 +163,7 @@ func TestSkippingAQuestionKeepsTheAnswersOfLaterOnes(t *testing.T) {
 	require.Equal(t, asked.Ask(NewSeeded(1), alternatives, nil), skipped.Ask(NewSeeded(1), alternatives, nil))
 }
 
-func TestStepsMeetIfTheyShareSomethingOrOneTouchedEverything(t *testing.T) {
+func TestStepsConflictIfTheyShareAResourceOrOneTouchedEverything(t *testing.T) {
 	for _, c := range []struct {
 		a, b Touched
 		want bool

@@ -1,7 +1,7 @@
 package choice
 
-// Picker decides which of several ready tasks runs next, at the moment when one has to run. A Chooser with a
-// Picker is not asked for ranks.
+// Picker decides which of several ready tasks runs next, at the moment when one has to run. Without a Picker, each
+// ready task draws a rank, and the lowest rank runs first. A Chooser with a Picker is not asked for ranks.
 type Picker interface {
 	// Next returns the index of the task that runs next. ready holds at least one task, in order of arrival, and
 	// belongs to the caller. touched is the set of shared resources that tasks have accessed since the previous call.

@@ -2,7 +2,8 @@ package choice
 
 import "maps"
 
-// Recorder passes questions on and keeps the answers that are not 0. A Picker's decisions are kept as ranks.
+// Recorder passes choices on to another Chooser, and keeps the answers that are not 0, the default. A Picker's
+// decisions are kept as ranks: the priorities that reproduce its order of tasks.
 type Recorder struct {
 	next    Chooser
 	answers map[string]int

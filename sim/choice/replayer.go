@@ -2,7 +2,8 @@ package choice
 
 import "slices"
 
-// Replayer gives recorded answers. Other questions get the default answer, or the answer of a fallback chooser.
+// Replayer gives recorded answers to the questions (values of Choice) that a run asks. Other questions get the default
+// answer, or the answer of a fallback chooser.
 type Replayer struct {
 	recorded map[string]*recorded
 	fallback Chooser // answers what was not recorded; nil: 0

@@ -1,6 +1,7 @@
 package choice
 
-// Schedule determines the answers of a run that is made in another process, where no Chooser can be asked.
+// Schedule determines the answers to the questions (values of Choice) of a run that is made in another process, where
+// no Chooser can be asked.
 type Schedule struct {
 	Answers map[string]int // by key
 	Seed    uint64         // seeds random answers to all other questions; if 0, they get the default answer

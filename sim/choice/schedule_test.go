@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-func TestScheduleOfAReplayHasItsAnswersAndTheSeedOfTheRest(t *testing.T) {
+func TestScheduleOfAReplayerHasItsAnswersAndItsFallbacksSeed(t *testing.T) {
 	answers := map[string]int{"stall g1 3": 2}
 	s, _, ok := choice.ScheduleOf(choice.NewReplayer(answers, nil))
 	require.True(t, ok)
@@ -33,7 +33,7 @@ func TestAnswersOfAnotherProcessAreRecorded(t *testing.T) {
 	require.Equal(t, []string{"stall g1 4"}, replayer.NeverAsked())
 }
 
-func TestASeedsScheduleIsNeverTheDefaultAndIgnoresAnswers(t *testing.T) {
+func TestScheduleOfSeededHasANonZeroSeedAndRecordsNothing(t *testing.T) {
 	for seed := range uint64(4) {
 		seeded := choice.NewSeeded(seed)
 		before, ok := seeded.Schedule()

@@ -1,7 +1,7 @@
 package choice
 
-// Stream is a sequence of questions of one kind about one subject. It numbers them, and is not safe for
-// concurrent use.
+// Stream is a sequence of questions (values of Choice) of one kind about one subject, such as the delays of one task.
+// It numbers them, and is not safe for concurrent use.
 type Stream struct {
 	id    uint64
 	draws uint64

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestALateResultAndAMissingFinalCheckAreNamed(t *testing.T) {
+func TestALateEventuallyAndAnAlwaysWithoutFinalCheckAreReported(t *testing.T) {
 	var gaps []string
 	original := sendGap
 	defer func() { sendGap = original }()

@@ -64,7 +64,7 @@ func TestTheFirstWrongResponseIsRecognized(t *testing.T) {
 	})
 }
 
-func TestAnEarlyCheckAllowsWhatTheWorkloadAllows(t *testing.T) {
+func TestTheCheckOfEachReadRespectsStaleReadsAndAtLeastOnce(t *testing.T) {
 	for _, c := range []struct {
 		script string
 		check  readCheck

@@ -8,7 +8,8 @@ import (
 // workloadGap is something that the clients of a workload have not checked.
 type workloadGap struct{ what, why, remedy string }
 
-// clientGaps returns the gaps in the history of the concurrent clients, without the requests before and after them.
+// clientGaps returns what the history of the concurrent clients leaves unchecked. The history must not include the
+// requests before and after these clients.
 func clientGaps(h history, writers int) (gaps []workloadGap) {
 	const remedy = "raise its For, or check the errors of its calls"
 	if writers == 1 {

@@ -24,8 +24,8 @@ type operation struct {
 	err          error // nil if the request has succeeded
 }
 
-// moment is when an operation began or ended. Moments may share a virtual time, so the field order numbers them
-// uniquely, from 1.
+// moment is when an operation began or ended. Moments may share a virtual time, so each also has a unique sequence
+// number, from 1.
 type moment struct {
 	order int
 	at    time.Duration

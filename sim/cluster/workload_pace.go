@@ -40,7 +40,7 @@ func (c client) drawPause() time.Duration {
 	return min(control.UntilBeat(passed())+rand.N(c.maxPause).Truncate(control.Beat)+jitter, c.maxPause)
 }
 
-// backOff waits for the next beat after an error, and returns the error. Otherwise the polling during one election
+// backOff waits for the next tick after an error, and returns the error. Otherwise the polling during one election
 // would make more requests than the clients of a short run.
 func backOff(err error) error {
 	if err != nil && endsEarly {

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-func TestClientsSendTheirRequestsAfterBeats(t *testing.T) {
+func TestClientsSendTheirRequestsShortlyAfterACommonTick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(runBegan))
 		for range 1000 {

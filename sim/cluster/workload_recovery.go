@@ -16,8 +16,8 @@ import (
 var singleCheck = secondModel || os.Getenv(control.SingleCheckVariable) != ""
 
 const (
-	// warningTime replaces recoveryTime where a silent server causes only a warning. It is short, because every run
-	// with a removed server waits for all of it.
+	// warningTime replaces recoveryTime where a server that serves no requests causes only a warning. It is short,
+	// because every run with a removed server waits for all of it.
 	warningTime = 15 * time.Second
 	// lastLoadTime is how long the clients run again before the last power cut.
 	lastLoadTime = time.Second

@@ -21,7 +21,7 @@ func TestOnlyRequestsAfterTheFaultsShowARecovery(t *testing.T) {
 		h.silentSince(moment{}, []string{"a", "b"}))
 }
 
-func TestAFailoverIsNoSharedService(t *testing.T) {
+func TestServersBeforeAndAfterAFailoverDoNotCountAsServingTogether(t *testing.T) {
 	writes := script("w w").writes
 	writes[1].server = "b"
 	require.False(t, isShared(writes))

@@ -40,7 +40,7 @@ func TestCampaignFindsTheSameFailureHoweverManyWorkers(t *testing.T) {
 	assert.Equal(t, reports[0].Runs, reports[2].Runs)
 }
 
-func TestSeedOfAFailureIsABaseThatFailsAtOnce(t *testing.T) {
+func TestACampaignFromAFailingSeedFailsInItsFirstRun(t *testing.T) {
 	first := campaign(t, explore.Campaign{Scenarios: []explore.Scenario{rare}, Base: 3, Seeds: 5000})
 	found := first[0].Found[0]
 	again := campaign(t, explore.Campaign{Scenarios: []explore.Scenario{rare}, Base: found.Seed, Seeds: 1})[0]
@@ -234,7 +234,7 @@ func TestEarliestOfConcurrentFailuresCounts(t *testing.T) {
 	assert.Equal(t, 1, r.Runs)
 }
 
-func TestFailureThatComesBackByAnotherTraceIsNotReported(t *testing.T) {
+func TestFailureThatRepeatsWithAnotherTraceIsNotReported(t *testing.T) {
 	var runs atomic.Int64
 	shifting := explore.Scenario{Name: "toys/shifting", Body: func(choice.Chooser, bool) explore.Outcome {
 		return explore.Outcome{Hash: uint64(runs.Add(1)), Failure: &explore.Failure{Key: "always"}}

@@ -18,7 +18,7 @@ import (
 //	"pick g1#0/push": "17=3 18=1"
 type Choices map[string]int
 
-// MarshalJSON writes the streams sorted by name, and the questions of a stream sorted by number.
+// MarshalJSON writes the streams sorted by name, and the choices of a stream sorted by number.
 func (c Choices) MarshalJSON() ([]byte, error) {
 	type question struct {
 		n      uint64

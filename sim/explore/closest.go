@@ -15,15 +15,15 @@ type Closest struct {
 	// Failing and Passing are the first events in which the two runs visibly differ: what happened, and what
 	// would have happened. One of them is empty if its run had ended.
 	Failing, Passing trace.Event
-	// Sites has the sites of each passing run that was compared, not only of the closest.
+	// Sites has, for each passing run that was compared, the lines at which its tasks waited and acted.
 	Sites [][]trace.Site
 }
 
 // maxClosest is the maximum number of runs that Closest makes.
 const maxClosest = 32
 
-// Closest finds the passing run that differs least, among the runs of Flips. It returns false if none of them
-// passes. It makes at most 32 runs.
+// Closest finds the passing run that differs least, among the runs that each lack one of the failure's choices
+// (Shrunk.Flips). It returns false if none of them passes. It makes at most 32 runs.
 func (s Shrunk) Closest(body Body) (Closest, bool) {
 	latest, found := -1, Closest{}
 	tries := 0

@@ -24,6 +24,7 @@ var demanded = explore.Demands{
 	Sometimes: []string{"a", "b"}, Faults: []string{"cut", "crash", "loss"},
 }
 
+// Unmet lists states that no run reached, faults that never took effect, and conditions that were never judged.
 func TestUnmetIsWhatNeverOccurredBitOrWasJudged(t *testing.T) {
 	assert.Equal(t, []string{
 		`"b" was never reached`,

@@ -52,7 +52,7 @@ func wentOff(t *testing.T) (explore.File, explore.Outcome) {
 	return explore.NewFile("armed", "random", 1, outcome, choices), outcome
 }
 
-func TestStepsAtWhichTheShareOfFailuresJumpsAreTheMoments(t *testing.T) {
+func TestMomentsFindsTheStepsWhereTheFailureRateJumps(t *testing.T) {
 	file, outcome := wentOff(t)
 	moments := explore.Moments{Continuations: 200, Runs: 9000}.
 		Decided(context.Background(), armed, file, outcome)

@@ -87,9 +87,9 @@ type similarSchedule struct {
 // first. A failure that was not shrunk has more choices, and changing a single choice then makes little difference.
 const maxSingleChanges = 64
 
-// similarSchedules yields schedules similar to the recorded one, the most similar first. It moves all choices, or the
-// choices of one stream, by a few questions; changes the draws that do not fit the file; leaves out one choice; runs
-// the original seed; and keeps the recorded choices while other seeds decide the rest. Each schedule is created on
+// similarSchedules yields schedules similar to the recorded one, the most similar first. It shifts the numbers of all
+// choices, or of the choices of one stream; changes the drawn settings that do not fit the file; leaves out one choice;
+// runs the original seed; and keeps the recorded choices while other seeds decide the rest. Each schedule is created on
 // demand, because it is as large as the failure.
 func similarSchedules(f File, unfit []draw) iter.Seq[similarSchedule] {
 	all := []iter.Seq[similarSchedule]{allShifted(f), redrawn(f, unfit), streamsShifted(f), withoutOne(f), reseeded(f)}
@@ -107,8 +107,8 @@ func similarSchedules(f File, unfit []draw) iter.Seq[similarSchedule] {
 	}
 }
 
-// shifts are the numbers of questions by which choices are moved: code that asks one question more, or one
-// less, before the recorded question moves it by that much.
+// shifts are the amounts by which choices are renumbered. If an edit adds or removes a choice earlier in the same
+// stream, the number of a recorded choice changes by one.
 var shifts = [...]int64{1, -1, 2, -2}
 
 func allShifted(f File) iter.Seq[similarSchedule] {
@@ -175,8 +175,7 @@ func replayOf(what string, choices Choices) similarSchedule {
 
 func everyStream(string) bool { return true }
 
-// shifted renumbers the questions of the selected streams. Choices whose number would become negative are
-// dropped.
+// shifted renumbers the choices of the selected streams. Choices whose number would become negative are dropped.
 func shifted(c Choices, selected func(stream string) bool, by int64) Choices {
 	out := Choices{}
 	for key, answer := range c {

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// earlier returns the body armed, with a number of extra questions before its first question. A negative number removes
-// questions.
+// earlier returns the body armed (see moment_test.go), with a number of extra choices before its first choice. A
+// negative number removes choices.
 func earlier(more int) explore.Body {
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
 		return armed(renumbered{chooser, more}, keep)
@@ -36,7 +36,7 @@ func (r renumbered) Choose(c choice.Choice) int {
 	return 0
 }
 
-func TestFailureWhoseQuestionsMovedIsFoundNearby(t *testing.T) {
+func TestAFailureWithRenumberedChoicesIsFoundInASimilarSchedule(t *testing.T) {
 	file, _ := wentOff(t)
 	for _, by := range []int{1, -1, 2, -2} {
 		answer, err := explore.ReplayNearby(context.Background(), file, earlier(by), 50)
@@ -49,7 +49,7 @@ func TestFailureWhoseQuestionsMovedIsFoundNearby(t *testing.T) {
 	}
 }
 
-func TestWhatIsGoneIsLookedForNearbyWithinTheBound(t *testing.T) {
+func TestAPassingReplayTriesABoundedNumberOfSimilarSchedules(t *testing.T) {
 	file, _ := wentOff(t)
 	runs := 0
 	never := func(chooser choice.Chooser, keep bool) explore.Outcome {
@@ -71,7 +71,7 @@ func TestWhatIsGoneIsLookedForNearbyWithinTheBound(t *testing.T) {
 	assert.Equal(t, runs-1, answer.Tried)
 }
 
-func TestNearbyFailureThatDoesNotRepeatIsNoVerdict(t *testing.T) {
+func TestAFailureOfASimilarScheduleCountsOnlyIfItRepeats(t *testing.T) {
 	file, _ := wentOff(t)
 	fickle := func(_ choice.Chooser, keep bool) (o explore.Outcome) {
 		if !keep {
@@ -85,7 +85,7 @@ func TestNearbyFailureThatDoesNotRepeatIsNoVerdict(t *testing.T) {
 	assert.Equal(t, 5, answer.Tried)
 }
 
-func TestWhatStillFailsIsNotLookedForNearby(t *testing.T) {
+func TestAFailingReplayTriesNoSimilarSchedules(t *testing.T) {
 	file, _ := wentOff(t)
 	answer, err := explore.ReplayNearby(context.Background(), file, armed, 50)
 	require.NoError(t, err)

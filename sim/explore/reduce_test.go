@@ -23,7 +23,7 @@ type shared struct {
 	locks   []sync.Locker
 	values  []int // each guarded by its lock
 	signals []core.Signal
-	letters []int // each handed over by its signal
+	letters []int // messages to the tasks; each is handed over by its signal
 	seen    [][]int
 	noted   []string
 }
@@ -147,7 +147,7 @@ func bothWays(t require.TestingT, program [][]int, spare *sim.Spare) (plain, red
 	return runs[0], runs[1]
 }
 
-func TestReducedSearchReachesTheSameEnds(t *testing.T) {
+func TestReducedSearchReachesTheSameFinalStates(t *testing.T) {
 	need.Long(t)
 	spare := new(sim.Spare)
 	defer spare.Close()
@@ -162,6 +162,7 @@ func TestReducedSearchReachesTheSameEnds(t *testing.T) {
 	require.Less(t, reduced, plain/2)
 }
 
+// For combinations of operations that may conflict, a reduced search reaches all final states of a plain search.
 func TestReductionKnowsWhichOperationsMeet(t *testing.T) {
 	spare := new(sim.Spare)
 	defer spare.Close()

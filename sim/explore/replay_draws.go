@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// draw is the question by which a run has drawn a setting.
+// draw is the choice by which a run has drawn a setting.
 type draw struct {
 	setting, key string
 	alternatives int

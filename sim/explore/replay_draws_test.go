@@ -43,7 +43,7 @@ func TestAFailureIsGoneOnlyIfTheRunHasItsSettings(t *testing.T) {
 	}
 }
 
-func TestAFailureOfAnotherModelIsNotGone(t *testing.T) {
+func TestAFailureFromAnEarlierSimulatedMachineIsNotReportedAsGone(t *testing.T) {
 	file := recorded(t)
 	fixed := func(c choice.Chooser, keep bool) explore.Outcome {
 		outcome := toy{dice: 4, faces: 6}.body(c, keep)

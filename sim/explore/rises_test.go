@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestRisesAreSingleStepsOrTheShortestRangeThatIsKnown(t *testing.T) {
+func TestRisesFindsTheStepsWhereTheFailureRateJumps(t *testing.T) {
 	for name, c := range map[string]struct {
 		failing []int // failing continuations out of 20, after each step; -1: not known
 		want    []Moment

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// crashInAWindow fails if a crash meets one of 32 states. Each delay changes which state that is.
+// crashInAWindow fails if a crash happens while the program is in one particular state out of 32. Each delay changes
+// the state that the crash meets.
 func crashInAWindow() explore.Body {
 	return func(chooser choice.Chooser, _ bool) explore.Outcome {
 		at := choice.NewStream(choice.Fault, "nemesis/crash/when").Ask(chooser, 1000, nil)

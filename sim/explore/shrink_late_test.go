@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// coincidence fails in step 390 if the answers before it fit by chance. Removing any of its choices changes the
-// rest of the run, as a delay does that shifts everything after it. One choice alone is never enough.
+// coincidence fails in step 390 if the answers before it fit by chance. Removing any of its choices changes the rest of
+// the run, just as removing a delay shifts everything after it. One choice alone is never enough.
 func coincidence(stepped bool) explore.Body {
 	return func(chooser choice.Chooser, _ bool) explore.Outcome {
 		follower, follows := chooser.(choice.Follower)
@@ -34,7 +34,7 @@ func coincidence(stepped bool) explore.Body {
 	}
 }
 
-func TestCoincidenceIsLookedForInRunsThatAreQuietUntilLate(t *testing.T) {
+func TestShrinkingTriesRunsWithDefaultChoicesUntilNearTheFailure(t *testing.T) {
 	shrunk := func(stepped bool) explore.Shrunk {
 		body := coincidence(stepped)
 		found := campaign(t, explore.Campaign{

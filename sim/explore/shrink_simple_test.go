@@ -52,6 +52,7 @@ func shrunkFrom(t *testing.T, tolerated int, body explore.Body) explore.Shrunk {
 }
 
 // The last moment at which a task can be late is not among the delays of the original run.
+// Shrinking finds that this single delay is enough for the failure.
 func TestShrinkingTriesWhetherOneLateTaskIsAll(t *testing.T) {
 	body := func(chooser choice.Chooser, keep bool) explore.Outcome {
 		o := tardy(4, 1)(chooser, keep)
@@ -93,6 +94,7 @@ func TestShrinkingTriesOneLateTaskBeforeSingleChoices(t *testing.T) {
 	assert.True(t, shrunk.Complete())
 }
 
+// Shrinking replaces several short delays by one long delay.
 func TestShrinkingHasOneLongWaitStandForSeveral(t *testing.T) {
 	choices := shrunkFrom(t, 6, tardy(6, 4)).File.Choices
 	late := 0

@@ -165,7 +165,7 @@ func TestShrinkingOfRunsInAnotherProcess(t *testing.T) {
 	assert.True(t, shrunk.Complete())
 }
 
-func TestShrinkingKeepsToItsBoundAndKeepsTheBest(t *testing.T) {
+func TestShrinkingStopsAtItsLimitWithTheSmallestFailureSoFar(t *testing.T) {
 	runs := 0
 	p := planted{
 		rounds: 50, needs: explore.Choices{"pick s4/x 7": 1, "pick s5/x 33": 1, "fault s1/x 3": 1},

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
-// judgeByTest runs the named test on the untouched program, where it must pass, and on the mutant, where it must
-// fail.
+// judgeByTest runs the named test on the untouched (unmutated) program, where it must pass, and on the mutant, where it
+// must fail.
 func (r *runner) judgeByTest(ctx context.Context, result *Result, binary program) error {
 	m := result.Mutant
 	check := m.Test.Package + " " + m.Test.Name
@@ -99,7 +99,8 @@ func (r *runner) judgeByScenario(ctx context.Context, result *Result, binary pro
 	return nil
 }
 
-// measure searches for the mutant from every base seed, but stops early if the first ones find nothing.
+// measure searches for the mutant once from every base seed, the first seed of a campaign. It stops early if the first
+// searches find nothing.
 func (r *runner) measure(
 	ctx context.Context, result *Result, binary program, strategy string,
 ) (Score, error) {

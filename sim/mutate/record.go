@@ -10,13 +10,14 @@ import (
 	"strings"
 )
 
-// QuickBases is the number of base seeds of a quick run. They are the first of the seeds from which a Record was made.
+// QuickBases is the number of base seeds of a quick run; each starts one independent search. They are the first of the
+// seeds from which a Record was made.
 const QuickBases = 3
 
 // slowerFactor is the factor by which a median may exceed the recorded one.
 const slowerFactor = 4
 
-// A Record holds the contents of a page written by WriteScore, by mutant ID. Mutants that a test must catch
+// A Record holds the contents of a Markdown page written by WriteScore, by mutant ID. Mutants that a test must catch
 // have an empty entry.
 type Record map[string]Recorded
 

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// minSimilarity is the minimum share of an old text's tokens that a place must contain to be proposed.
+// minSimilarity is the minimum share of the tokens of Edit.Old that a place must contain to be proposed.
 const minSimilarity = 0.6
 
 // Refresh proposes new places for the edits that no longer apply: for each, the function under root with the

@@ -21,7 +21,7 @@ type Config struct {
 	Package string // the package of the scenarios' test, relative to Root; "" means "./scenarios"
 	Test    string // the test whose subtests are the scenarios; "" means "TestScenarios"
 
-	Bases int    // base seeds per mutant, at least 1; 0 means 20
+	Bases int    // searches per mutant, each from its own base seed; 0 means 20
 	Seed  uint64 // first base seed, which the others follow consecutively; 0 means 1
 	// Strategy names of sim/explore; "" or none: the scenarios' own; the first determines the verdict.
 	Strategies []string

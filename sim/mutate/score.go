@@ -10,8 +10,8 @@ import (
 type Score struct {
 	Strategy  string `json:"strategy"`  // a strategy of sim/explore; "" means the scenario's own
 	Schedules int    `json:"schedules"` // maximum for each base seed
-	// KilledAt holds, for every base seed, the number of the first schedule in which the named invariant
-	// failed, counted from 1; 0 if it never did.
+	// KilledAt holds, for every base seed (the start of one independent search), the number of the first schedule in
+	// which the named invariant failed, counted from 1; 0 if it never did.
 	KilledAt []int `json:"killed_at"`
 	// Others counts, by key, the base seeds on which something else failed, but never the named invariant.
 	Others map[string]int `json:"others,omitempty"`

@@ -16,7 +16,7 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-func TestQuantilesAreSchedulesThatWereSeenAndNeverComesLast(t *testing.T) {
+func TestQuantilesAreMeasuredValuesAndAMissSortsLast(t *testing.T) {
 	for name, c := range map[string]struct {
 		killedAt []int
 		want     string
@@ -96,7 +96,7 @@ func TestMalformedScorePageIsRefused(t *testing.T) {
 	}
 }
 
-func TestEachStrategyHasItsScoreAndTheFirstOneJudges(t *testing.T) {
+func TestEachStrategyHasAScoreAndTheFirstGivesTheVerdict(t *testing.T) {
 	need.Compiler(t)
 	mutants := mutantsNamed(t, "caught")
 	config := Config{
@@ -131,7 +131,7 @@ func mutantsNamed(t *testing.T, ids ...string) []Mutant {
 	return mutants
 }
 
-func TestWhatIsKeptIsNotMeasuredAgain(t *testing.T) {
+func TestResultsInTheResumeFileAreNotMeasuredAgain(t *testing.T) {
 	need.Compiler(t)
 	kept := filepath.Join(t.TempDir(), "kept.jsonl")
 	config := Config{
@@ -267,6 +267,7 @@ func TestTheTableOfShrinkingHasEachMutantsFirstFailure(t *testing.T) {
 	require.Equal(t, "| late | crash | 500 | 2 | 1 | 40 | 1.5 s |\n", rows)
 }
 
+// A blunt mutant fails on the first schedule of every search, so catching it proves nothing.
 func TestASuitePassesOnlyWithCaughtAndBluntMutants(t *testing.T) {
 	for verdict, want := range map[Verdict]bool{
 		Caught: true, Blunt: true, Survived: false, WrongInvariant: false, NotApplying: false, NotBuilding: false,

@@ -70,7 +70,7 @@ var mutant1_a_go = mutantOS.Getenv("WINDTUNNEL_MUTANT") == "two"
 	require.Equal(t, source, text)
 }
 
-func TestOnlyMutantsOfBodiesGetASwitch(t *testing.T) {
+func TestOnlyMutantsOfFunctionBodiesCanBeActivatedAtRunTime(t *testing.T) {
 	root := t.TempDir()
 	const source = "package a\n\nvar size = 1\n\nfunc last() int { return 1 }\n"
 	require.NoError(t, os.WriteFile(filepath.Join(root, "a.go"), []byte(source), 0o600))

@@ -34,8 +34,9 @@ func (c *checker) parameters(o Operation) []reflect.Type {
 	return types
 }
 
-// argument returns the value of a type for a choice, and its text for reports. Repetitions of a call add multiples of
-// program.Choices to the choice, so that their arguments can differ.
+// argument returns the value of a type for a choice, a small number that selects among the type's sample values, and
+// its text for reports. Repetitions of a call add multiples of program.Choices to the choice, so that their arguments
+// can differ.
 func (c *checker) argument(t reflect.Type, choice int) (v reflect.Value, text string, ok bool) {
 	if value := c.values[t]; value != nil {
 		v := value(choice)

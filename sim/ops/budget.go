@@ -9,8 +9,9 @@ import (
 // budgetSteps is about a second of CPU time.
 const budgetSteps = 1_000_000
 
-// stepBudget bounds the work under the seeded scheduler. There all runs share one clock, so a goroutine that a run has
-// left polling takes steps in every later run, and their cost grows without limit. The zero value has no bound.
+// stepBudget bounds the work under the seeded scheduler of `windtunnel test`. There all runs share one clock, so a
+// goroutine that a run has left polling takes steps in every later run, and their cost grows without limit. The zero
+// value has no bound.
 type stepBudget struct {
 	until int  // the step after which no run begins
 	spent bool // a run was left out

@@ -175,7 +175,7 @@ func (s *signalled) Get() int {
 }
 
 // A call that waits is woken by a later call, and takes effect after that, so other calls may overtake it.
-func TestCallsThatWaitAreComparedWithCare(t *testing.T) {
+func TestABlockedCallMayBeOvertakenByLaterCalls(t *testing.T) {
 	c := newChecker(t, func() *signalled { return &signalled{c: sync.NewCond(&sync.Mutex{})} },
 		[]any{(*signalled).Put, (*signalled).Get})
 	require.NoError(t, c.validate("", 0))
@@ -405,7 +405,7 @@ func TestConstructorsMayEndTheTest(t *testing.T) {
 	require.ErrorContains(t, err, "no such file")
 }
 
-func TestValuesOfTheUserComeFirst(t *testing.T) {
+func TestArgTakesPrecedenceOverTheValueUnderTest(t *testing.T) {
 	locker := func(int) sync.Locker { return &sync.Mutex{} }
 	c := newChecker(t, func() *sync.RWMutex { return &sync.RWMutex{} },
 		[]any{Named("With", func(*sync.RWMutex, sync.Locker) {}), Arg(locker)})

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-func TestAWaitThatNeedsAnOpenDeadlineIsNoHang(t *testing.T) {
+func TestACallThatAlsoBlocksSequentiallyBeforeADeadlineIsNoHang(t *testing.T) {
 	type pipe struct{ in, out net.Conn }
 	c := newChecker(t, func() *pipe { in, out := net.Pipe(); return &pipe{in, out} }, []any{
 		Named("Limit", func(p *pipe, at time.Time) error { return p.in.SetDeadline(at) }),

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// outcome is what a program did in one run.
+// outcome is what a program, a generated set of calls of the type under test, did in one run.
 type outcome struct {
 	run     *run
 	results []result // the results of the program's calls, in the order of Program.Calls
@@ -59,7 +59,7 @@ type run struct {
 	own        uint64 // goroutines that the run has started to make calls
 	new        uint64 // goroutines that have started during the run
 	earlier    uint64 // goroutines that have started before the run
-	bubble     int    // the ID of the run's synctest bubble; 0 in a seeded process
+	bubble     int    // the ID of the run's synctest bubble; 0 under `windtunnel test`
 }
 
 // callRecord is written by the goroutine that makes the call. Other goroutines may read the remaining fields only
@@ -118,7 +118,7 @@ func (r *run) play(f func()) outcome {
 	if end == ended {
 		o.active = r.new > r.own
 	}
-	if r.p.Crowd() { // a crowd's callers are interchangeable, so sort their results
+	if r.p.Crowd() { // many goroutines make the same call, so sort their results
 		slices.SortFunc(o.results[len(r.p.Before):len(o.results)-len(r.p.After)], compareResults)
 	}
 	return o
@@ -207,7 +207,7 @@ func choiceOf(call program.Call, i int) int {
 	return 0
 }
 
-// value returns an argument: the subject, a new value, or the latest that an earlier call returned.
+// value returns an argument: the value under test, a new value, or the latest that an earlier call returned.
 func (c *caller) value(o Operation, t reflect.Type, choice int) (reflect.Value, bool) {
 	if c.run.c.isSubject(o, t) {
 		return c.subject, true

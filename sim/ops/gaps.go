@@ -101,7 +101,8 @@ func (s *specification) noteOrder(o outcome) {
 	}
 }
 
-// notePlanned adds the calls of a program, which may then be left out because they panic one after the other.
+// notePlanned adds the calls of a generated program. The program may still be left out, if its calls panic in a
+// sequential run.
 func (c *checker) notePlanned(p program.Program) {
 	for _, call := range p.Calls() {
 		c.called.Planned = appendNew(c.called.Planned, c.operation(call.Operation).name)

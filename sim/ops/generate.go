@@ -18,7 +18,7 @@ const (
 	maxCrowd       = 20
 )
 
-// generator generates one program.
+// generator generates one program: calls of the type under test, divided among goroutines.
 type generator struct {
 	c         *checker
 	rand      *rand.Rand

@@ -101,10 +101,11 @@ func (s *specification) leaks(o outcome) bool {
 }
 
 // longWait is longer than any wait that a generated argument causes. A few calls that each take this long can together
-// exceed the patience.
+// exceed Patience, the time after which a call counts as hung.
 const longWait = 3 * time.Second
 
-// maxPatiences is how long a call of a generated test may wait behind other calls, as a multiple of Patience.
+// maxPatiences is how long a call may wait behind other calls in a test that --types has generated, as a multiple of
+// Patience.
 const maxPatiences = 100
 
 // isOurHang reports whether a hang in a generated test may be due to a wrong guess of the generator, and sets s.stuck.

@@ -10,7 +10,7 @@ import (
 )
 
 // A goroutine that is just ending may or may not be counted.
-func TestGoroutinesAreComparedOneByOneBeforeTheyAreALeak(t *testing.T) {
+func TestAGoroutineThatSequentialRunsAlsoLeaveIsNoLeak(t *testing.T) {
 	c := newChecker(t, func() *starter { return &starter{} }, []any{(*starter).Start, Last((*starter).Close)})
 	require.NoError(t, c.validate("", 0))
 	p, err := program.Parse("Start;Close")
@@ -31,6 +31,7 @@ type starter struct{}
 func (*starter) Start() { go func() { select {} }() }
 func (*starter) Close() {}
 
+// Under the seeded scheduler of `windtunnel test`, the goroutines of all runs share one synctest bubble.
 func TestASeededRunHasOnlyItsOwnGoroutines(t *testing.T) {
 	test, earlier := program.Goroutine{ID: 5}, program.Goroutine{ID: 9, Parent: 5}
 	own := []program.Goroutine{{ID: 13, Parent: 5}, {ID: 15, Parent: 14}, {ID: 16}}
@@ -39,7 +40,7 @@ func TestASeededRunHasOnlyItsOwnGoroutines(t *testing.T) {
 	require.Equal(t, own, alive.of(&run{earlier: 10, new: 5}))
 }
 
-func TestOnlyAGoroutineFromTheSameStatementExplainsAnother(t *testing.T) {
+func TestLeftoverGoroutinesAreMatchedByTheirGoStatement(t *testing.T) {
 	worker, janitor := program.Goroutine{Origin: "a.go:1"}, program.Goroutine{Origin: "a.go:2"}
 	left := []program.Goroutine{worker, worker, janitor}
 	require.Equal(t, left[:1], surplus(left, []program.Goroutine{janitor, janitor, worker}))
@@ -54,7 +55,7 @@ type (
 func (*lender) Lend(context.Context) (*loan, error) { return &loan{}, nil }
 func (*loan) Return()                               {}
 
-func TestAProgramOverdrawsIfItKeepsSeveralValues(t *testing.T) {
+func TestOverdrawsDetectsTwoHandlesThatAreNeverReturned(t *testing.T) {
 	c := newChecker(t, func() *lender { return &lender{} }, []any{(*lender).Lend, (*loan).Return})
 	require.NoError(t, c.validate("", 0))
 	for text, want := range map[string]bool{"Lend;Lend": true, "Lend,Return;Lend": false} {

@@ -7,10 +7,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// Beside aims half of the programs at pairs of operations: one goroutine calls the operation with the given name, and
-// another calls one of the others. Use it if a type has so many operations that random programs seldom have the pairs
-// that share state. Earlier pairs get more programs. In half of all programs, the calls then also have the same first
-// argument, which is often a key.
+// Beside aims half of the programs that Check generates at pairs of operations: one goroutine calls the operation with
+// the given name, and another calls one of the others. Use it if a type has so many operations that random programs
+// seldom have the pairs that share state. Earlier pairs get more programs. In half of all programs, the calls then also
+// have the same first argument, which is often a key.
 func Beside(name string, others ...string) Setting {
 	return func(c *checker) {
 		for _, other := range others {

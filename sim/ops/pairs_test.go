@@ -39,7 +39,7 @@ func TestEveryProgramCallsAFinallyOperationOnce(t *testing.T) {
 	}
 }
 
-func TestWithBesideHalfOfTheProgramsHaveOneKey(t *testing.T) {
+func TestWithBesideHalfOfTheProgramsShareTheirFirstArgument(t *testing.T) {
 	c := newChecker(t, func() *sync.Map { return &sync.Map{} }, []any{(*sync.Map).Load, Beside("Load", "Load")})
 	require.NoError(t, c.validate("", 0))
 	agreeing := 0

@@ -25,8 +25,8 @@ type progress struct {
 	runs account.Account // A program that gets no concurrent run counts as one run.
 }
 
-// seededProgress is the progress that a seeded process reports. Do not add a field: encoding each field as JSON passes
-// scheduling points, and failure files identify points by number.
+// seededProgress is the progress that a process reports under the seeded scheduler of `windtunnel test`. Do not add a
+// field: encoding each field as JSON passes scheduling points, and failure files identify points by number.
 type seededProgress struct {
 	Programs, Runs    int
 	Misuse            string `json:",omitempty"`

@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// played is the result of a child process that has run programs.
+// played is the result of a child process that has run programs, the generated sets of concurrent calls.
 type played struct {
 	progress
 	found  *program.Finding

@@ -12,7 +12,7 @@ import (
 // rare results that the few hundred sequential runs of explainsAfterMoreRuns miss.
 const (
 	maxRareRuns = 10_000
-	maxRareTime = 2 * time.Second // real time; a seeded process has a stepBudget instead
+	maxRareTime = 2 * time.Second // real time; under `windtunnel test`, a stepBudget applies instead
 )
 
 // isRareResult reports whether a finding needs no concurrency, because an operation has a rare random result.
@@ -24,7 +24,7 @@ func (s *specification) isRareResult(kind program.Kind, o outcome) bool {
 	isRare := len(s.p.Beside) == 1 || !s.c.reducing && s.explainsByRareResult(o)
 	if isRare && s.c.seeded {
 		records.Random.Send(s.c.t.Name(), "")
-		s.c.spoiled = true // No ordinary run could replay a later finding.
+		s.c.spoiled = true // A later finding of this process could not be replayed without these extra runs.
 	}
 	return isRare
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// describe returns a run that is a finding as lines for readers.
+// describe returns a run of a generated program that is a finding as lines for readers.
 func (c *checker) describe(p program.Program, f *program.Finding, s *specification, o outcome) string {
 	text := c.describeAll(p, o.results)
 	if f.Kind == program.Leak {

@@ -17,7 +17,7 @@ import (
 func exemptThisGoroutine()  { records.Exempt(true) }
 func includeThisGoroutine() { records.Exempt(false) }
 
-// reporter returns where a process with some work reports its progress.
+// reporter returns the Reporter to which a child process with the assignment w reports its progress.
 func reporter(w program.Work) program.Reporter {
 	if w.Seeded { // Keep writing to stdout: each write is a point, and failure files identify points by number.
 		return program.Reporter{Out: io.MultiWriter(records.Program, os.Stdout)}

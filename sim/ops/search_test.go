@@ -22,7 +22,7 @@ func TestASearchWhoseTimeIsOverStillRunsAProgram(t *testing.T) {
 	require.Positive(t, total.Runs)
 }
 
-func TestContextsAreGeneratedForATypeThatIsOne(t *testing.T) {
+func TestContextArgumentsAreGeneratedEvenIfTheTypeIsAContext(t *testing.T) {
 	type worker struct{ context.Context }
 	c := newChecker(t, func() *worker { return nil }, []any{func(context.Context, *worker) {}, context.Context.Err})
 	require.NoError(t, c.validate("", 0))

@@ -83,7 +83,7 @@ type sequence struct {
 	lanes []*lane
 }
 
-// lane is the part of a goroutine in a sequential run.
+// lane is the state of one goroutine of the program during a sequential run.
 type lane struct {
 	caller *caller
 	next   int // the program's call that is next

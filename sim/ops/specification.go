@@ -10,7 +10,8 @@ import (
 // moreSequentialRuns is how often each sequential order is run for a Specification.
 const moreSequentialRuns = 10
 
-// specifySteps bounds the scheduler steps of the further runs of a generated test. It is enough for a few hundred runs.
+// specifySteps bounds the scheduler steps of the repeated sequential runs of a test that --types has generated. It is
+// enough for a few hundred runs.
 const specifySteps = 20_000
 
 // specifyPlain reports a program's sequential results, for a plain test that does not import this package. It reports

@@ -22,6 +22,7 @@ func surveying(t *testing.T, seed uint64, construct any, operations ...any) *che
 	return c
 }
 
+// A survey runs many small generated programs a few times each, for a test of `windtunnel test --types`.
 func TestSomeSurveysLeaveAnOperationOut(t *testing.T) {
 	without := 0
 	for seed := range uint64(100) {
@@ -59,7 +60,7 @@ func TestASurveyPreparesItsCalls(t *testing.T) {
 	require.Greater(t, longest, maxWarmUp)
 }
 
-func TestASurveyRunsAllOrdersOnlyForASuspect(t *testing.T) {
+func TestASurveyRunsAllSequentialOrdersOnlyAfterASuspiciousRun(t *testing.T) {
 	p, err := program.Parse("Use,Use;Use,Use")
 	require.NoError(t, err)
 	for _, want := range []struct {

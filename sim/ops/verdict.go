@@ -319,7 +319,7 @@ func (s *specification) dependsOnTime() (depends bool) {
 	})
 }
 
-// compareResults orders the results of a crowd: calls that never return first.
+// compareResults orders the results of goroutines that all make the same call: calls that never return come first.
 func compareResults(a, b result) int {
 	rank := func(r result) int { return slices.Index([]callState{running, panicked, notMade, returned}, r.State) }
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Text, b.Text))

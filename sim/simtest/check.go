@@ -62,7 +62,7 @@ type member struct {
 	demands  explore.Demands
 	seeds    int // the maximum number of schedules; 0: no limit
 	races    raceOption
-	unprobed string // why the probe has not checked the scenario, or empty
+	unprobed string // why the scenario was not probed for real timers (see Options.Probed), or empty
 	finding
 }
 
@@ -118,7 +118,7 @@ func (s *suite) run(t *testing.T) (hasSearched bool) {
 type finding struct {
 	report   explore.Report
 	failures []string
-	keptKey  string          // key of a kept failure that has returned
+	keptKey  string          // key of a failure from testdata/failures that has recurred
 	other    account.Account // runs that report does not count, such as findings.Replayed.Account
 
 	shrinking reportShrinking
@@ -153,8 +153,8 @@ func logAccount(t testing.TB, runs account.Account) {
 	}
 }
 
-// search replays the kept failures of every scenario, and then searches the scenarios in which none has
-// returned.
+// search replays the kept failures (testdata/failures) of every scenario, and then searches the scenarios in which none
+// has recurred.
 func (s *suite) search(t *testing.T) {
 	t.Helper()
 	for _, m := range s.members {

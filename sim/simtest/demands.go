@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A scenario's demands are checked again after each round of additional schedules. Most demands are met after a few
-// schedules, so the first rounds are short; the later rounds keep more cores busy.
+// A scenario's demands are the states, faults and rare branches that some run must reach. They are checked again after
+// each round of additional schedules. Most demands are met after a few schedules, so the first rounds are short; the
+// later rounds keep more cores busy.
 const (
 	shortRound  = 4
 	shortRounds = 16

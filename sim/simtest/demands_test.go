@@ -35,6 +35,7 @@ func paused(r *check.Run, sleeps time.Duration) {
 	w.Run()
 }
 
+// The fixtures are tests that other tests run in a child process, to examine their output.
 func TestFixtureIdleFault(t *testing.T) {
 	if fixture("idle") {
 		o := simtest.Options{Seeds: 10, Further: 60, Faults: []sim.FaultKind{sim.FaultPause}}
@@ -64,6 +65,7 @@ func TestFaultWithoutEffectFailsTheCheckThatListsIt(t *testing.T) {
 	assert.Regexp(t, `faults +pause [1-9]\d* of \d+ effective\n`, output)
 }
 
+// A check runs additional schedules until it has reached a coverage state that few runs reach.
 func TestRareStateIsLookedForFurther(t *testing.T) {
 	body := func(r *check.Run) { paused(r, time.Second) }
 	o := simtest.Options{Seeds: 1, Sometimes: []string{"a rare state"}}
@@ -128,7 +130,7 @@ func TestFixtureRareBug(t *testing.T) {
 	}
 }
 
-func TestRareBranchThatDecidesIsInTheStoryAndInTheFile(t *testing.T) {
+func TestARareBranchThatCausesAFailureIsInTheReportAndTheFile(t *testing.T) {
 	folder := module(t)
 	output, passed := goTest(t, folder, "bug", "-test.run=^TestFixtureRareBug$", "-sim.out=found")
 	require.False(t, passed, output)
@@ -149,7 +151,7 @@ func TestOnlyScenariosThatAskForARareBranchRunFurther(t *testing.T) {
 	require.EqualValues(t, 1, others.Load())
 }
 
-func TestRareBranchIsLookedForFurther(t *testing.T) {
+func TestAnUntakenRareBranchCausesAdditionalRuns(t *testing.T) {
 	o := simtest.Options{Seeds: 1, Base: 2, Rare: []string{"n/small", "n/short"}}
 	report := simtest.CheckWith(t, o, func(r *check.Run) { shy(r, "shy") })
 	require.Len(t, report.Rare, 2)

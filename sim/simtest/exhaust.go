@@ -35,8 +35,8 @@ func Exhaust(t *testing.T, body func(r *check.Run)) {
 	ExhaustWith(t, ExhaustOptions{}, body)
 }
 
-// ExhaustWith is like Exhaust, with options. It returns the result of the search, which is empty after a replay
-// or if a kept failure has returned. Only the flags for failure files and reports apply.
+// ExhaustWith is like Exhaust, with options. It returns the result of the search, which is empty after a replay or if a
+// failure kept in testdata/failures has recurred. Only the flags for failure files and reports apply.
 func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explore.Exhausted {
 	t.Helper()
 	if o.Scenario == "" {

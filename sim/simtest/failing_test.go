@@ -122,7 +122,7 @@ func TestReplayOfAnotherScenarioIsRefused(t *testing.T) {
 	assert.Contains(t, output, "is a failure of TestFixtureRace, and this is TestFixtureLeak")
 }
 
-func TestKeptFailureFailsWhenBackAndPassesWhenGone(t *testing.T) {
+func TestAFailureFileInTestdataFailsOnlyIfItRecurs(t *testing.T) {
 	folder := module(t)
 	_, _ = goTest(t, folder, "race", "-test.run=^TestFixtureRace$", "-sim.out=testdata/failures")
 	theOnlyFile(t, filepath.Join(folder, "testdata", "failures"))
@@ -139,6 +139,7 @@ func TestKeptFailureFailsWhenBackAndPassesWhenGone(t *testing.T) {
 	assert.True(t, passed, output)
 }
 
+// A kept file is a failure file in testdata/failures, which each check replays before it searches.
 func TestKeptFileThatCannotBeReadIsAnError(t *testing.T) {
 	folder := module(t)
 	kept := filepath.Join(folder, "testdata", "failures")
@@ -174,7 +175,7 @@ func TestStateSharedBetweenRunsIsNotDeterministic(t *testing.T) {
 	assert.Contains(t, output, "ask why: go test . -run '^TestFixtureSharedState$' -sim.doctor -sim.seed=1\n")
 }
 
-func TestTheDoctorSaysWhy(t *testing.T) {
+func TestDoctorFlagNamesTheCauseOfNondeterminism(t *testing.T) {
 	need.Long(t)
 	output, passed := goTest(t, module(t), "shared", "-test.run=^TestFixtureSharedState$", "-sim.doctor")
 	assert.False(t, passed)
@@ -190,7 +191,7 @@ func TestTheDoctorSaysWhy(t *testing.T) {
 	assert.Contains(t, output, "seed 1 of holds had one trace in all runs of four processes\n")
 }
 
-func TestAnotherProcessMustAgree(t *testing.T) {
+func TestADifferentTraceInAnotherProcessFailsTheTest(t *testing.T) {
 	output, passed := goTest(t, module(t), "process", "-test.run=^TestFixtureProcess$")
 	assert.False(t, passed)
 	assert.Contains(t, output, "and, in another process, trace ")
@@ -299,7 +300,7 @@ func TestWhatTheFuzzerFindsIsOneShrunkFailureFile(t *testing.T) {
 	assert.Contains(t, output, "a kept failure is back: replayed: identical")
 }
 
-func TestRapidKeepsItsOwnFailuresAndTheBodyItsPanics(t *testing.T) {
+func TestRapidReportsItsOwnFailuresAndTheRunReportsPanics(t *testing.T) {
 	args := []string{"-test.run=^TestFixtureRapid$", "-rapid.nofailfile"}
 	output, passed := goTest(t, module(t), "rapid,fatal", args...)
 	assert.False(t, passed)
@@ -319,7 +320,7 @@ func TestKeptFailureOfAnotherScenarioIsLeftAlone(t *testing.T) {
 	assert.NotContains(t, output, "a kept failure is back")
 }
 
-func TestUseOfTheOuterTestIsNamed(t *testing.T) {
+func TestFailNowOnTheTestingTInABodyIsReported(t *testing.T) {
 	output, passed := goTest(t, module(t), "outer", "-test.run=^TestFixtureOuter$")
 	assert.False(t, passed)
 	assert.Contains(t, output, "did it call FailNow of the test around it")

@@ -137,8 +137,8 @@ func outFolder(t testing.TB) (string, error) {
 	return filepath.Join(os.TempDir(), "windtunnel-failures"), nil
 }
 
-// Maximum numbers of similar schedules that are tried before a recorded failure counts as gone: for a file
-// given by -sim.replay, and for each kept failure, which stays gone in most runs of the suite.
+// Maximum numbers of similar schedules that are tried before a recorded failure counts as gone: for a file given by
+// -sim.replay, and for each failure kept in testdata/failures, which stays gone in most runs of the suite.
 const (
 	nearbyReplay = 200
 	nearbyKept   = 20

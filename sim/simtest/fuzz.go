@@ -55,8 +55,8 @@ type fuzzer struct {
 	reported findings.ByCause[[]string]
 }
 
-// newFuzzer also replays the kept failures, unless the fuzzer or -sim.replay decides what runs, and probes the
-// scenarios that get a first input.
+// newFuzzer also replays the failures in testdata/failures, unless the fuzzer or -sim.replay decides what runs. It
+// probes the scenarios of the seed corpus for real timers and stray goroutines.
 func newFuzzer(f *testing.F, scenarios []Scenario) *fuzzer {
 	f.Helper()
 	o, err := (Options{}).apply()

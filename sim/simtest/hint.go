@@ -12,7 +12,7 @@ import (
 // maxHints is the maximum number of mistakes that a test names.
 const maxHints = 5
 
-// hints returns a line for each mistake in the code of a test that can cause a symptom.
+// hints returns a line for each mistake in the code of a test that can cause the given symptom.
 func hints(test string, symptom vet.Symptom) string {
 	var b strings.Builder
 	function, _, _ := strings.Cut(test, "/")

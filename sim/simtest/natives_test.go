@@ -147,6 +147,7 @@ func FuzzFixtureNative(f *testing.F) {
 	simtest.FuzzCheck(f, inWorld(sim.Config{}, harmful["timer"].hasBug))
 }
 
+// A probe runs some seeds on a fake clock in a child process, to detect real timers and stray goroutines.
 func TestRapidAndFuzzTestsAreProbed(t *testing.T) {
 	for _, args := range [][]string{
 		{"-test.run=^TestFixtureNativeUnderRapid$"},
@@ -238,7 +239,7 @@ func TestFixtureHarmless(t *testing.T) {
 	}
 }
 
-func TestHarmlessAndAllowedNativesPass(t *testing.T) {
+func TestHarmlessOrAllowedUseOfRealTimersAndGoroutinesPasses(t *testing.T) {
 	output, passed := goTest(t, ".", "harmless", "-test.run=^TestFixtureHarmless$", "-test.v")
 	assert.True(t, passed, output)
 	assert.NotContains(t, output, "hint:")

@@ -29,6 +29,7 @@ func TestAFaultWithoutATargetPassesAndIsNamed(t *testing.T) {
 	require.Contains(t, lines[0], `not checked: the fault "crash" can affect no node`)
 }
 
+// A kept failure is a failure file in testdata/failures, which each check replays before it searches.
 func TestAnotherFailureBesideAKeptOneIsReported(t *testing.T) {
 	failsAt := func(size int, key string) explore.Scenario {
 		return explore.Scenario{Name: "size", Body: func(c choice.Chooser, traced bool) explore.Outcome {

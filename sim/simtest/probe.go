@@ -20,7 +20,9 @@ const defaultProbed = 32
 // checksOf has the number of checks that each running test has begun.
 var checksOf sync.Map
 
-// beginCheck numbers the check. In the process of a probe it returns false, or serves the probe and does not return.
+// beginCheck numbers the check. A probe is a child process that runs some seeds of one check on a fake clock, to detect
+// real timers and stray goroutines. In that process, beginCheck returns false for other checks, and runs the probe and
+// does not return for the requested check.
 func (s *suite) beginCheck(t *testing.T) (shouldRun bool) {
 	earlier, isKnown := checksOf.LoadOrStore(t, 0)
 	if !isKnown {

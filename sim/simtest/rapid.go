@@ -11,10 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Rapid lets rapid draw what a run does. Two draws determine the schedule of the run: a seed and a few
-// deviations. The body draws the rest from rt, such as operations and sizes, before its World runs, because
-// rapid cannot be used in simulated tasks. rapid shrinks and stores failures itself, with its own flags, so
-// there is no failure file.
+// Rapid lets rapid draw what a run does. Two draws determine the schedule of the run: a seed, and a few deviations from
+// the seed's choices. The body draws the rest from rt, such as operations and sizes, before its World runs, because
+// rapid cannot be used in simulated tasks. rapid shrinks and stores failures itself, with its own flags, so there is no
+// failure file.
 func Rapid(t *testing.T, body func(rt *rapid.T, r *check.Run)) {
 	t.Helper()
 	o, err := (Options{}).apply()
@@ -37,7 +37,8 @@ func Rapid(t *testing.T, body func(rt *rapid.T, r *check.Run)) {
 	}
 }
 
-// withExampleDraws returns a body whose draws depend only on the seed of its run, which a probe repeats.
+// withExampleDraws returns a body whose draws depend only on the seed of its run, so that the probe for real timers
+// (Options.Probed) can repeat them.
 func withExampleDraws(body func(rt *rapid.T, r *check.Run)) func(*check.Run) {
 	return func(r *check.Run) {
 		rapid.Custom(func(rt *rapid.T) bool {

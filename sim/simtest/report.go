@@ -16,8 +16,9 @@ type reportLine struct {
 	Scenario string `json:"scenario"`
 	BaseSeed uint64 `json:"base_seed"`
 	Runs     int    `json:"runs"`
-	FailedAt int    `json:"failed_at"` // index of the failing run, from 1; a kept failure counts as run 1; 0: none
-	Key      string `json:"key"`       // the key of the failure; empty if there is none
+	// Index of the failing run, from 1; 1 for a failure from testdata/failures; 0: none.
+	FailedAt int    `json:"failed_at"`
+	Key      string `json:"key"` // the key of the failure; empty if there is none
 
 	Account   account.Account `json:"account,omitzero"`
 	Shrinking reportShrinking `json:"shrinking,omitzero"` // missing if no failure was shrunk

@@ -65,7 +65,7 @@ func TestFixtureKeys(t *testing.T) {
 	}
 }
 
-func TestTheDoctorKnowsThatKeysComeFromCryptoRand(t *testing.T) {
+func TestDoctorFlagNamesCryptoRandAsTheSourceOfRandomKeys(t *testing.T) {
 	need.Long(t)
 	output, _ := goTest(t, module(t), "keys", "-test.run=^TestFixtureKeys$", "-sim.doctor")
 	assert.Contains(t, output, "cause: crypto/rand")

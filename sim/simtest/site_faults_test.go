@@ -55,7 +55,7 @@ func staleWrite(isFenced bool) func(*check.Run) {
 	}
 }
 
-func TestACompletionIsDelayedAcrossAChange(t *testing.T) {
+func TestSiteFaultsDelayAWriteUntilTheTermChanges(t *testing.T) {
 	require.Regexp(t, `n/boot is DELAYED at \+1ms, in\n  site_faults_test.go:\d+  _ = env.Sleep`,
 		reportOf(t, searchSites(t, 200, staleWrite(false))))
 
@@ -67,7 +67,7 @@ func TestACompletionIsDelayedAcrossAChange(t *testing.T) {
 
 func putFirst(env core.Env) bool { return core.NewMailbox[int](env.NewSignal(), 1000).Put(1) }
 
-func TestAMailboxIsFullOnlyWhereItMayBe(t *testing.T) {
+func TestAFullMailboxIsNotInjectedAtExcludedSites(t *testing.T) {
 	put := func(faults sim.SiteFaults) func(*check.Run) {
 		return func(r *check.Run) {
 			w := r.World(sim.Config{Stalls: sim.Quiet()})

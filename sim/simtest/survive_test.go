@@ -132,7 +132,7 @@ func TestReplayReportsItsDivergenceAfterARelevantEdit(t *testing.T) {
 		"    stall g1#0/push 2: +99ms g1/push is delayed by 100ms")
 }
 
-func TestMomentOfAWorldIsTheStepThatDrawsTheStall(t *testing.T) {
+func TestTheDecisiveStepIsTheStepThatDrawsTheStall(t *testing.T) {
 	file, _ := recorded(t)
 	answer := replayed(t, file, edits{})
 	moments := explore.Moments{}.Decided(context.Background(), bodyOf(edits{}), file, answer.Outcome)
@@ -146,7 +146,7 @@ func TestMomentOfAWorldIsTheStepThatDrawsTheStall(t *testing.T) {
 	assert.Regexp(t, `\+0.094s  step \d+, g1/push.*\n +\d of 20 reruns fail from before it, 20 from`, described)
 }
 
-func TestStoryOfAReplayedFileIsTheShrunkOne(t *testing.T) {
+func TestOnlyAnIdenticalReplayReportsWhichChoicesMatter(t *testing.T) {
 	file, _ := recorded(t)
 	answer := replayed(t, file, edits{})
 	described := story.OfReplay(file, answer, "").Text()

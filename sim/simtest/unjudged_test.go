@@ -50,6 +50,7 @@ func TestHistoryThatWasNotJudgedInTimeFails(t *testing.T) {
 	assert.True(t, passed, output)
 }
 
+// A kept failure is a failure file in testdata/failures, which each check replays before it searches.
 func TestKeptFailureMayStayUnjudgedWhereThatIsAllowed(t *testing.T) {
 	folder := module(t)
 	_, _ = goTest(t, folder, "race", "-test.run=^TestFixtureRace$", "-sim.out=testdata/failures")

@@ -20,7 +20,7 @@ func TestFindingsMatchTestdata(t *testing.T) {
 	analysistest.Run(t, analysistest.TestData(), Analyzer, "planted", "maps1", "vars", "excused")
 }
 
-func TestPackagesJudgesTheHeldFilesOfAModule(t *testing.T) {
+func TestPackagesChecksTheSelectedFilesOfAModule(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "go.mod", "module example.com/m\n\ngo 1.26\n")
 	write(t, dir, "free/a.go", "package free\n\nimport \"time\"\n\nvar Start = time.Now()\n")

@@ -34,7 +34,7 @@ func TestChoicesAreAlikeByTheirDescriptionOnly(t *testing.T) {
 	}
 }
 
-func TestARecorderSaysWhatItNeeds(t *testing.T) {
+func TestKeepingReportsWhetherEventsAreKept(t *testing.T) {
 	for keep, want := range map[int]bool{0: false, 1: true, All: true} {
 		r := NewRecorder(keep)
 		require.Equal(t, want, r.Keeping(), "keep %d", keep)

@@ -72,7 +72,7 @@ func TestKeepingEventsChangesNoHash(t *testing.T) {
 	})
 }
 
-func TestTailIsTheEndOfTheWhole(t *testing.T) {
+func TestABoundedRecorderKeepsTheLastEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all := entries().Draw(t, "entries")
 		keep := rapid.IntRange(1, 10).Draw(t, "keep")

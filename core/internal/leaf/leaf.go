@@ -14,7 +14,7 @@ type notifier interface{ Notify() }
 type Mutex struct {
 	unlocked Edge       // for Query
 	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
-	point    func()     // nil, except in a simulated run with finer steps
+	point    func()     // nil, except in a simulated run that switches tasks before leaf locks
 }
 
 // Attach gives the lock its interleaving point if signal is a simulated core.Signal. Call it before the first Lock.

@@ -15,9 +15,9 @@ const MaxBurst = 256
 type Arrival struct {
 	Planned core.Instant // when it is due
 	Number  uint64       // the arrival's number in the whole plan: see load.Plan.Number
-	User    uint32       // the user's index in this part of a closed plan, from 0
+	User    uint32       // the user's index in this part of a closed plan (a plan with a set of users), from 0
 
-	pause *time.Duration // nil in an open plan
+	pause *time.Duration // nil in an open plan, whose arrivals follow a rate
 }
 
 // PauseAfter lets the user pause before the next iteration, in addition to the plan's own pause. It has no effect in an

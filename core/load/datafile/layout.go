@@ -46,7 +46,8 @@ var (
 	withComma = regexp.MustCompile(`^` + thousands + `,[0-9]+$`)
 	whole     = regexp.MustCompile(`^` + thousands + `$`)
 
-	// The separators of thousands beside a decimal comma: a point, or one of three spaces.
+	// withoutThousands removes the thousands separators of a number with a decimal comma: a point, or three kinds of
+	// space.
 	withoutThousands = strings.NewReplacer(".", "", " ", "", "\u00a0", "", "\u202f", "")
 )
 

@@ -66,7 +66,7 @@ func base(path string) string {
 	return path
 }
 
-// indexed are rows in a file.
+// indexed implements Rows for a data file on this machine. It reads the file in blocks, as their rows are needed.
 type indexed struct {
 	file   *os.File
 	table  *rows.Table

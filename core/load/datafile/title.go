@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// titled returns the names of the columns and where their values are, and the rows below them.
+// titled finds the title row, which has the names of the columns. It returns the names and the positions of their
+// values, and the rows below the title row.
 func titled(all []row, named []string) (l layout, below []row, err error) {
 	if len(all) == 0 {
 		return l, nil, errorAt(0, "it has only empty rows")

@@ -69,7 +69,7 @@ func TestChoicesAreUniform(t *testing.T) {
 	value(t, 1, "random.int(-9223372036854775808,9223372036854775807)")
 }
 
-func TestOneIterationHasOneUUIDAndAsManyOthersAsItDraws(t *testing.T) {
+func TestUUIDIsFixedInAnIterationButEachUUIDCallIsNew(t *testing.T) {
 	it := generate.NewSource("").Iteration(3)
 	same, _, _ := generate.Parse("uuid")
 	other, _, _ := generate.Parse("uuid()")
@@ -78,7 +78,7 @@ func TestOneIterationHasOneUUIDAndAsManyOthersAsItDraws(t *testing.T) {
 	require.Equal(t, first, it.Value(same, moment))
 }
 
-func TestTypingErrorsAreExplainedAndProgramsLeftAlone(t *testing.T) {
+func TestTyposAreExplainedAndForeignExpressionsAreIgnored(t *testing.T) {
 	for text, want := range map[string]string{
 		"random.int": "like random.int(1,100)", "random.int(5,1)": "like random.int(1,100)",
 		"random.int(1;5)": "like random.int(1,100)", "random.uuid": "there are uuid, counter",

@@ -53,7 +53,7 @@ func dialSpread(
 	}
 }
 
-// maxLogged bounds the dead addresses that a client logs.
+// maxLogged bounds the dead addresses that a client logs: the addresses of a target to which it could not connect.
 const maxLogged = 64
 
 // logSkipped returns a function that logs each dead address of a target once. Requests use the other addresses and

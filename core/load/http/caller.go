@@ -30,7 +30,8 @@ func (w watched) release(whole bool, to *load.Sample) { w.carrier.release(w.stop
 
 func (a *Answer) isGivenUp() bool { return a.ctx != nil && a.ctx.Err() != nil }
 
-// givenUp returns the failure of a request whose Call.Context has ended.
+// givenUp returns the failure of a request whose Call.Context has ended. written means that part of the request was
+// written to the network.
 func givenUp(err error, written bool) *failure {
 	f := &failure{outcome: stats.Unknown, cause: causeGivenUp, err: err, written: written}
 	if errors.Is(err, context.DeadlineExceeded) {

@@ -153,7 +153,8 @@ func (c *connection) readHeader(r *Request, got *Answer) (body io.Reader, f *fai
 	}
 }
 
-// takeBrief sets the status of a plain response that has arrived as a whole, and its body if that is kept.
+// takeBrief is the fast path for a simple response that has arrived as a whole: see the function takeBrief. It sets the
+// status, and the body if that is kept. It returns false for any other response.
 func (c *connection) takeBrief(r *Request, got *Answer) bool {
 	limit := r.maxAnswer(c.origin.client.config.MaxAnswer)
 	if got.keep > 0 {

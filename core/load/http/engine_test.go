@@ -324,7 +324,7 @@ func TestContextEndsTheWaitForTheLastResponses(t *testing.T) {
 	require.Equal(t, 20, ended[stats.Interrupted]+ended[stats.NotSent], "each was sent, or caught while connecting")
 }
 
-func TestGateStopsTheRun(t *testing.T) {
+func TestAnErrorOfAssignmentGateStopsTheRun(t *testing.T) {
 	url, received := serve(t, func(http.ResponseWriter, *http.Request) {})
 	cutOff := errors.New("cut off")
 	b := &book{}

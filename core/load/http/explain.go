@@ -114,8 +114,9 @@ func textOf(body []byte) (text string, cut bool) {
 	return strings.ToValidUTF8(string(part), "\ufffd"), len(part) < len(body)
 }
 
-// finishPhases makes the phases add up to the service time. It adds the remainder to the wait for the response or,
-// without a connection, to the last phase of connecting that was reached.
+// finishPhases makes the phases (stats.Phases) add up to the time from sending the request to its end. It adds the time
+// that no phase has counted to the wait for the response or, without a connection, to the last phase of connecting that
+// was reached.
 func (a *Answer) finishPhases() {
 	p := &a.Phases
 	rest := a.End.Sub(a.Sent) - p.Lookup - p.Connect - p.TLS - p.Transfer

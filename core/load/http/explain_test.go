@@ -77,7 +77,7 @@ func contentLength(headers []string) string {
 	return "missing"
 }
 
-func TestWhatACheckFindsWrongIsShown(t *testing.T) {
+func TestAResponseThatFailsACheckIsKeptAsAnExample(t *testing.T) {
 	url, _ := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Version", "7")
 		_, _ = io.WriteString(w, "out of stock"+strings.Repeat(".", stats.MaxExchangeBody))
@@ -193,7 +193,7 @@ func TestARequestOverAKeptConnectionHasNoPhaseOfConnecting(t *testing.T) {
 	require.Positive(t, second.Phases.FirstByte)
 }
 
-func TestAnAnswerIsExplainedAgainWhenItsOutcomeChanges(t *testing.T) {
+func TestExplainKeepsTheExchangeAfterTheOutcomeChanges(t *testing.T) {
 	request, err := NewRequest(load.Target{Method: "GET", URL: "http://shop.example/cart"})
 	require.NoError(t, err)
 	a := Answer{Sample: load.Sample{Status: 200}, Header: http.Header{}, Body: []byte("empty"), Whole: true}

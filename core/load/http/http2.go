@@ -143,7 +143,7 @@ func (s *shared) reset(st *stream) {
 type silence struct {
 	since    time.Time // when a request timed out; zero if something was received afterwards
 	received uint64    // bytes that the connection had received at that time
-	before   bool      // the second half of that request's wait was silent, too: see stream.noteTimeout
+	before   bool      // nothing was received in the second half of that request's wait: see stream.noteTimeout
 }
 
 // maxSilence is how long a response to a PING may take.

@@ -20,7 +20,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// serveSmallWindows starts net/http's server for HTTP/2, with small windows and tables.
+// serveSmallWindows starts net/http's server for HTTP/2, with small flow-control windows and a small table for header
+// compression.
 func serveSmallWindows(t *testing.T, handler http.HandlerFunc) (url string) {
 	server := httptest.NewUnstartedServer(handler)
 	server.EnableHTTP2 = true

@@ -23,7 +23,7 @@ const maxUnwritten = 4 << 20
 // incoming is the state of the reader of an HTTP/2 connection.
 type incoming struct {
 	settled  chan error // receives nil once the target's settings allow a stream, or else an error
-	consumed uint32     // bytes of the connection's window, since it was last extended
+	consumed uint32     // bytes received since the connection's flow-control window was last extended
 
 	decoder    *hpack.Decoder
 	fields     []hpack.HeaderField // the fields of the current header

@@ -111,7 +111,7 @@ func TestConnectionsAreClosedWithoutTheLock(t *testing.T) {
 	require.Equal(t, []*connection{second}, s.origin.idle)
 }
 
-func TestTheVersionOfHTTPIsAsTheTargetSays(t *testing.T) {
+func TestTheConfiguredHTTPVersionIsUsed(t *testing.T) {
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { w.Header().Set("X-Proto", r.Proto) })
 	plain, both := httptest.NewUnstartedServer(handler), httptest.NewUnstartedServer(handler)
 	plain.Config.Protocols = new(http.Protocols)

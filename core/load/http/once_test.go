@@ -184,6 +184,7 @@ func TestConnectionsNearTheirIdleTimeoutAreNotUsed(t *testing.T) {
 	require.Zero(t, o.closesAfter.Load())
 }
 
+// The server reads a request and closes the connection. It may have processed the request, so a resend is unsafe.
 func TestARequestThatWasReadIsNeverSentAgain(t *testing.T) {
 	var received, dropped atomic.Int64
 	url := serveRaw(t, func(conn net.Conn, requests *bufio.Reader) {
@@ -309,7 +310,7 @@ func TestARequestIsSentAgainAsOftenAsNetHTTPDoes(t *testing.T) {
 }
 
 // GOAWAY names the last request that the target may process. Later requests are sent on another connection.
-func TestWhatGoAwayLeavesOutIsSentOnAnotherConnection(t *testing.T) {
+func TestRequestsAfterTheLastStreamOfAGoAwayUseAnotherConnection(t *testing.T) {
 	var processed, ended atomic.Int64 // the number of the first connection with a fourth request
 	s := serveHTTP2(t, func(c *h2Conn, stream uint32) bool {
 		if stream > 5 && (ended.CompareAndSwap(0, c.number) || ended.Load() == c.number) {
@@ -329,7 +330,7 @@ func TestWhatGoAwayLeavesOutIsSentOnAnotherConnection(t *testing.T) {
 	require.EqualValues(t, 50, processed.Load(), "each arrival once")
 }
 
-func TestWhatGoAwayMayHaveProcessedIsUnknown(t *testing.T) {
+func TestUnansweredRequestsUpToTheLastStreamOfAGoAwayAreUnknown(t *testing.T) {
 	s := serveHTTP2(t, func(c *h2Conn, stream uint32) bool {
 		if stream < 5 {
 			return true

@@ -122,7 +122,7 @@ func (o *origin) closed() {
 // acquire returns a connection for one request. With HTTP/1.1, fresh requires a connection that has never carried a
 // request. If the request has to wait because the maximum of connections is reached, that time extends the deadline.
 func (o *origin) acquire(deadline *time.Time, fresh bool, to *load.Sample) (carrier, *failure) {
-	latest := *deadline // does not move while the request waits for its turn
+	latest := *deadline // unlike *deadline, this is not extended while the request waits in the queue
 	for turn := (<-chan struct{})(nil); ; {
 		way := o.take(fresh, turn != nil)
 		if way.carrier != nil {

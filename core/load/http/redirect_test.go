@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-func TestRedirectsAreFollowedAsFarAsTheTargetSays(t *testing.T) {
+func TestRedirectsAreFollowedUpToTheConfiguredLimit(t *testing.T) {
 	url, received := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/end":

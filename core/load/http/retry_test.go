@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-func TestRequestsAreSentAgainAsOftenAsTheTargetAllows(t *testing.T) {
+func TestRequestsAreRetriedUpToTheConfiguredLimit(t *testing.T) {
 	for name, c := range map[string]struct {
 		answers []int // the status of each response; 0: the connection is closed instead
 		retries uint32

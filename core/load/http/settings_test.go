@@ -132,7 +132,7 @@ func TestTheWaitForAFreeConnectionCountsAsResponseTime(t *testing.T) {
 	require.EqualValues(t, 1, answer.Reused)
 }
 
-func TestAnAnswerIsReadUpToTheBoundOfItsTarget(t *testing.T) {
+func TestAResponseIsReadUpToTargetMaxAnswer(t *testing.T) {
 	url, _ := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 1000)) })
 	for limit, reused := range map[uint32]uint32{999: 0, 1000: 0, 1001: 1, 0: 1} {
 		s := clientFor(t, url, func(target *load.Target) { target.MaxAnswer = limit })

@@ -142,7 +142,7 @@ func TestAnswerThatBreaksOffIsUnknownUnlessItFailed(t *testing.T) {
 	}
 }
 
-func TestCertificatesAreTrustedAsTheTargetSays(t *testing.T) {
+func TestCertificatesAreTrustedAsConfigured(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)

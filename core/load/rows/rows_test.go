@@ -39,7 +39,7 @@ func TestRowsComeOutAsTheyWerePacked(t *testing.T) {
 	require.False(t, ok)
 }
 
-func TestEveryRoundHasEveryRowOnce(t *testing.T) {
+func TestEachPassOverATableUsesEveryRowOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		count := rapid.Uint64Range(1, 300).Draw(t, "count")
 		table := rows.Table{Columns: []string{"a"}, Count: count, Order: rows.Shuffled}

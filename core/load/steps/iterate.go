@@ -57,8 +57,8 @@ type user struct {
 	seen   []provision // the defined values, then the values that once-only steps have provided
 }
 
-// keep keeps the values of a once-only step for later iterations. If the step is repeated, they replace its previous
-// values.
+// keep keeps the values of a once-only step (load.Step.Once) for later iterations. If the step is repeated, they
+// replace its previous values.
 func (u *user) keep(values []provision) {
 	u.seen = slices.DeleteFunc(u.seen, func(old provision) bool {
 		return slices.ContainsFunc(values, func(v provision) bool { return v.step == old.step && v.Name == old.Name })

@@ -235,7 +235,7 @@ func TestALoginThatFailedIsTriedAgain(t *testing.T) {
 	require.EqualValues(t, 5, got.Steps[0].Counts.Failed)
 }
 
-// Otherwise the iterations would take 10 minutes each.
+// If the pause after the last step were part of an iteration, each iteration here would take 10 minutes.
 func TestThePauseAfterTheLastStepIsNotPartOfAnIteration(t *testing.T) {
 	s := newShop(t)
 	target := s.session(t, "ann")
@@ -292,7 +292,7 @@ func TestUsersWithoutAValidRequestPause(t *testing.T) {
 	require.EqualValues(t, 2, users(t, target, 0).Counts.Failed, "one try each, and none in the second after it")
 }
 
-func TestAFailedStepHasItsAnswer(t *testing.T) {
+func TestAFailedStepIsRecordedWithItsRequestAndResponse(t *testing.T) {
 	counted := run(t, newShop(t).session(t, "nobody", "silent"), 2, nil)
 	require.Len(t, counted.Failures, 2, "not again for the iteration")
 	causes := map[string]stats.Failure{}

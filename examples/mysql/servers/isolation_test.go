@@ -35,7 +35,7 @@ func write(key string, value int) string {
 	return fmt.Sprintf("UPDATE t SET v = %d WHERE k = '%s';", value, key)
 }
 
-// REPEATABLE READ prevents PMP and G-single only for reads: the condition of a write sees the latest rows.
+// REPEATABLE READ prevents the anomalies PMP and G-single only for reads: a write's WHERE sees the latest rows.
 var anomalies = []anomaly{
 	{"G0, write cycles", 0, []string{write("a", 1) + write("b", 1), write("a", 2) + write("b", 2)},
 		func(s []string) bool { return s[2] == "12" || s[2] == "21" }},

@@ -68,7 +68,7 @@ const (
 	// DisturbWorkload is Disturb for a ready-made workload. Cuts, slow links and pauses then also hit single replies.
 	DisturbWorkload Action = "disturb workload"
 	// DisturbStart lets the run decide whether DisturbWorkload takes effect now, before the first request of the
-	// workload. Reply.Absent means that it does not.
+	// workload. Reply.Absent is set if the run has decided against that.
 	DisturbStart Action = "disturb start"
 	// IsBaseline asks whether the run has the default seed and no injected fault so far. Reply.Absent means no.
 	IsBaseline Action = "is baseline"

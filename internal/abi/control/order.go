@@ -56,7 +56,7 @@ const (
 // has waited for other steps.
 type Order struct {
 	Slept    time.Duration // for how long replies were held because another request was sleeping
-	Conflict bool          // see EndSlowReplies
+	Conflict bool          // a database has reported a deadlock, a serialization failure or a constraint error
 	Settles  bool          // the driver must wait until the data stops changing before it reads it
 	// Skipped has the tables in which SKIP LOCKED may have skipped a row since the requests began.
 	Skipped []string

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestADumpIsRead(t *testing.T) {
+func TestGoroutinesParsesAStackDump(t *testing.T) {
 	const stack = "goroutine 7 [chan send (durable), 2 minutes, synctest bubble 3]:\nexample.com/a.F(0x1)\n" +
 		"\tC:/my files/a.go:12 +0x1d\ncreated by example.com/a.(*T).Start in goroutine 5\n\tC:/my files/b.go:4 +0x2"
 	require.Equal(t, []Goroutine{{

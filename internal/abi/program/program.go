@@ -32,8 +32,8 @@ type Program struct {
 	After  []Call   // made one after the other when the goroutines have returned
 }
 
-// MaxCrowdless is the largest number of goroutines that may make different calls. More of them are a crowd: all make
-// the same single call.
+// MaxCrowdless is the largest number of goroutines that may make different calls. A larger number of goroutines is
+// called a crowd, and all of them make the same single call.
 const MaxCrowdless = 3
 
 // Crowd reports whether many goroutines make the same call.

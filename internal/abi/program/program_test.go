@@ -41,7 +41,7 @@ func textsOf(programs []Program) (texts []string) {
 	return texts
 }
 
-func TestSimplerProgramsAreSmallerOrEarlierOrHaveSimplerArguments(t *testing.T) {
+func TestSimplerRemovesCallsMovesThemToBeforeOrSimplifiesArguments(t *testing.T) {
 	p, err := Parse("before:Put.1;Put,Len;Close")
 	require.NoError(t, err)
 	require.Equal(t, []string{

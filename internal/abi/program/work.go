@@ -59,9 +59,10 @@ type Specification struct {
 	Problem  string        `json:",omitempty"` // why there is no specification
 }
 
-// IsRareControl reports whether this is a seeded control run for a wrong result. Check then looks for a rare random
-// result that explains the wrong result; if it finds one, it sends records.Random and ends. The mode is derived from
-// existing fields, because a new field or environment variable would change the scheduling points of all runs.
+// IsRareControl reports whether this is a seeded control run for a wrong result. ops.Check then tests whether a
+// sequential run can also give that result, rarely and at random; if so, it sends records.Random and ends. The mode is
+// derived from existing fields, because a new field or environment variable would change the scheduling points of all
+// runs.
 func (w Work) IsRareControl() bool { return w.Seeded && w.Only == WrongResult }
 
 // Limits on the scheduler steps of a process that runs a generated test.

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestProgramThatEndsItsProcessIsKnown(t *testing.T) {
+func TestLastBegunNamesTheProgramThatCrashedItsProcess(t *testing.T) {
 	var out bytes.Buffer
 	r := Reporter{&out}
 	begun := Begun{Test: "TestPool", Program: "Put;Close", Calls: "goroutine 1: Put(\"\n\")"}

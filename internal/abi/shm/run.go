@@ -30,7 +30,7 @@ const RunVariable = "WINDTUNNEL_RUN"
 const (
 	GuardVariable = "WINDTUNNEL_GUARD" // With any value, the process may connect only to its own sockets.
 	ZonesVariable = "WINDTUNNEL_ZONES" // The overlay allows changes of files only as these Zones say.
-	AbortVariable = "WINDTUNNEL_ABORT" // On Windows, the process ends after so many ns, as by SIGABRT.
+	AbortVariable = "WINDTUNNEL_ABORT" // On Windows, ns after which the process ends, as by SIGABRT.
 )
 
 // ExitNeedsLinux is the exit code of a process that the guard of the portable overlay has ended.
@@ -82,8 +82,9 @@ type Schedule struct {
 	Given     uint64 // the number of given delays
 	ModuleLen uint64 // bytes of Run.Module; 0: no visits are recorded
 	ZonesLen  uint64 // bytes of Run.Zones
-	// Refused is 0 until the firewall refuses a write. The host then sets it to RefusedReturns, and the process counts
-	// it down: after each system call and each call of C, it records an EntryRefused without a name.
+	// Refused is 0 until the firewall, the host's seccomp filter for changes of files, refuses a write. The host then
+	// sets it to RefusedReturns, and the process counts it down: after each system call and each call of C, it records
+	// an EntryRefused without a name.
 	Refused uint64
 
 	ClockShift int64              // ns that are added to the wall clock

@@ -3,8 +3,8 @@ package shm
 // MaxTargets is the number of targets that a run can have.
 const MaxTargets = 6
 
-// A Target draws delays at the points of some lines of source. Unlike a Delay, it does not depend on the numbers of
-// goroutines and points, which an edit or another seed changes.
+// A Target makes a run inject random delays at the scheduling points of some lines of source. Unlike a Delay, it does
+// not depend on the numbers of goroutines and points, which an edit or another seed changes.
 type Target struct {
 	Spans [2]Span // A point matches if its stack has a line in each span.
 	Seed  uint64

@@ -17,7 +17,7 @@ const (
 // A Zone says what it means to change a path.
 type Zone byte
 
-// The zones of paths. A path that no zone contains is closed.
+// The zones of paths. A path that no zone contains has ZoneClosed.
 const (
 	ZoneClosed    Zone = 'x' // The path belongs to the user, and must not be changed.
 	ZoneTemporary Zone = 't' // The path is in the TMPDIR of the run.

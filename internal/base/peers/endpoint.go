@@ -2,7 +2,8 @@ package peers
 
 import "github.com/windtunnel/windtunnel/core"
 
-// Placer is a core.Endpoint whose address may also exist on other machines.
+// Placer is a core.Endpoint whose address may also exist on other machines, so that only its Place tells where it
+// listens.
 type Placer interface {
 	// Place returns the ID of the endpoint's Place.
 	Place() string

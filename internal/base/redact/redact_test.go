@@ -81,7 +81,7 @@ func TestHeadersShowOnlyTheKindOfACredential(t *testing.T) {
 	}
 }
 
-func TestWhatARequestHasIsHiddenInItsResponse(t *testing.T) {
+func TestTheSecretsOfARequestAreAlsoHiddenInItsResponse(t *testing.T) {
 	s := New()
 	s.LearnMessage(Message{URL: "/?token=4711", Body: "pw=a+b%21c", Headers: []string{
 		"Authorization: Basic YW5uOnN1bnNoaW5l", "Cookie: lang=en-US; id=0123456789ab",

@@ -106,7 +106,7 @@ func TestTrimIsDueAfterAWhileOrALargeAddition(t *testing.T) {
 	}
 }
 
-func TestAnEntryThatIsTakenDuringATrimStays(t *testing.T) {
+func TestAnEntryThatIsUsedDuringATrimIsNotRemoved(t *testing.T) {
 	cache := newCache(t)
 	path := plant(t, cache, "servers/library-"+hex(24), maxUnused+day)
 	doomed := excess(entriesOf(cache), time.Now())

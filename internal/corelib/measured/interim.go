@@ -76,8 +76,8 @@ func partOf(s stats.Stream) stats.Stream {
 // Such totals lack the requests of a worker that is lost or silent.
 const maxStale = 3 * time.Second
 
-// WithInterim returns the totals with each part replaced by its interim sum, if that is newer. used reports whether any
-// part was replaced, and whole that no such sum is known to lack a worker's requests.
+// WithInterim returns the totals with each part replaced by its interim sum, if that sum is newer. used reports whether
+// any part was replaced. whole is false if one of the sums that were used may lack a worker's requests.
 func (t *Totals) WithInterim(sums []Interim) (_ *Totals, used, whole bool) {
 	next := *t
 	next.Parts, next.Waiting, whole = slices.Clone(t.Parts), slices.Clone(t.Waiting), true

@@ -26,7 +26,7 @@ func TestAChangeReachesItsUsers(t *testing.T) {
 	require.Empty(t, affected(all, nil))
 }
 
-func TestTheTableNamesFolders(t *testing.T) {
+func TestThePackagesListedInBuildsExist(t *testing.T) {
 	for tests, built := range builds {
 		for _, name := range append([]string{tests, readsAll}, built...) {
 			require.DirExists(t, "../../../"+name)

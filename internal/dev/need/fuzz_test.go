@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestMutationsDifferAndRepeat(t *testing.T) {
+func TestMutationsAreVariedAndDeterministic(t *testing.T) {
 	const text = "GET /index.html HTTP/1.1"
 	seed := []byte(text)
 	inputs := Mutations(1000, seed, nil)

@@ -56,6 +56,7 @@ func TestLevelAndMachineDecideWhetherATestRuns(t *testing.T) {
 	require.Panics(t, func() { Long(t) }, "an unknown level must not skip the test")
 }
 
+// A deferred test is one that has skipped itself, and is listed in a file so that CI runs it later.
 func TestOnlySystemTestsAreDeferred(t *testing.T) {
 	Linux(t) // The servers need it.
 	path := filepath.Join(t.TempDir(), "deferred")

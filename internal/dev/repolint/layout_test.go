@@ -23,7 +23,7 @@ func TestCommandsOnlyParseFlagsAndPrint(t *testing.T) {
 	require.LessOrEqual(t, lines, maxCommandLines, "cmd has too many lines of source: move a library to internal")
 }
 
-func TestTheRootTestsOnlyTheReadme(t *testing.T) {
+func TestTheRootFolderHasOnlyReadmeAndExampleTests(t *testing.T) {
 	for _, s := range ours(t) {
 		if s.folder() == "." && s.test && s.name != "readme_test.go" && s.name != "example_test.go" {
 			t.Errorf("%s: move it beside what it tests, or to internal/dev/e2e", s.name)

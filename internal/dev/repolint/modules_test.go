@@ -36,7 +36,7 @@ func TestLibrariesForTestsDoNotLinkTheGoTools(t *testing.T) {
 	require.NotContains(t, string(linked), "golang.org/x/tools", "each user's go.mod would require it")
 }
 
-// A new user waits until these are compiled: the demo, and the player that it builds.
+// A new user waits until two programs are compiled: the demo, and scenarios/internal/player, which the demo builds.
 func TestTheDemoLinksNoLargeLibrary(t *testing.T) {
 	const foreign = `{{if and .Module (not .Module.Main)}}{{.ImportPath}}{{end}}`
 	linked, err := exec.Command("go", "list", "-deps", "-f", foreign,

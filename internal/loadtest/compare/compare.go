@@ -43,9 +43,10 @@ type Line struct {
 	Change *Change
 
 	ranges [2]*results.Range // of A and B; nil unless requests without a response leave a response time uncertain
-	needs  uint64            // of a quantile without an interval: about how many times of each run give one
+	needs  uint64            // about how many samples each run needs for this quantile to get an interval
 	tags   results.Tags      // of a step, or of a workflow without steps, in B
-	// hasMoreErrors is set for a response time if clearly more requests have failed in B, which is often quick.
+	// hasMoreErrors is set for a response time if clearly more requests have failed in B. Failures are often quick, so
+	// B may only seem faster.
 	hasMoreErrors bool
 }
 

@@ -130,7 +130,7 @@ func TestPlansAreCompared(t *testing.T) {
 	require.Equal(t, []string{"600 and 0 planned requests"}, Differences(&results.Document{Planned: 600}, a))
 }
 
-func TestTheOldestFilesHaveNoErrorsOfWorkflows(t *testing.T) {
+func TestResultsOfTheFirstReleasesLackErrorRatesByWorkflow(t *testing.T) {
 	d, err := results.Read(filepath.Join("../../../testdata/released", "afa659d", "results.json"))
 	require.NoError(t, err)
 	c := Of(d, d)

@@ -204,7 +204,7 @@ func TestARecordingBecomesStepsOfAUser(t *testing.T) {
 	require.ErrorContains(t, err, "no request to a: the file has 3 to 127.0.0.1:8080, 1 to 127.0.0.1:9090")
 }
 
-func TestWhatAResponseHasGivenIsProvided(t *testing.T) {
+func TestValuesFromAResponseArePassedToLaterSteps(t *testing.T) {
 	const at = `{"startedDateTime": "2026-05-01T10:00:0%d Z", "request": {"method": "%s", "url": "http://127.0.0.1%s",`
 	entry := func(n int, method, path, rest string) string {
 		return strings.Replace(fmt.Sprintf(at, n, method, path), " Z", "Z", 1) + rest

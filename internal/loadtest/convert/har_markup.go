@@ -44,7 +44,7 @@ var (
 	destination = regexp.MustCompile(`\b(?:action|href)=["'][A-Za-z/_.-]+["'?]?`)
 )
 
-// fields returns the tokens and IDs in input and meta tags.
+// fields returns the tokens and IDs in input and meta tags. Each is an offer: a value that later requests may use.
 func (m markup) fields(resource string) (all []offer) {
 	for _, at := range fieldTag.FindAllStringIndex(m.text, maxMatches) {
 		tag := m.text[at[0]:at[1]]

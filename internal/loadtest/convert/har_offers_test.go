@@ -86,7 +86,7 @@ func TestARecordingTakesTheNewTokenFromTheNextResponse(t *testing.T) {
 	}
 }
 
-func TestAnApplicationWithOnePathGetsNamedStepsAndProvidedIDs(t *testing.T) {
+func TestAnApplicationThatRoutesByQueryGetsNamedStepsAndIDPlaceholders(t *testing.T) {
 	file := recordingOf(t, `GET /?action=board -> 200 <a href="/?action=show&amp;task_id=7">`,
 		"POST /?action=close&task_id=7 sure=7")
 	require.Contains(t, string(file.Text), "name: post-close")

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAHARBecomesWhatWasSent(t *testing.T) {
+func TestAHARIsConvertedToTheRequestsThatTheBrowserReallySent(t *testing.T) {
 	const ok, text = `"status": 200`, `"postData": {"mimeType": "application/json", "text": "{}"}`
 	header := func(name, value string) string {
 		return fmt.Sprintf(`"headers": [{"name": %q, "value": %q}]`, name, value)

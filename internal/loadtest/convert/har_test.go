@@ -42,7 +42,7 @@ func recordingOf(t *testing.T, lines ...string) *File {
 	return file
 }
 
-func TestIDsAndTokensAreProvidedWhereTheyMeanTheSame(t *testing.T) {
+func TestIDsAndTokensBecomePlaceholdersOnlyWhereTheyNameTheSameThing(t *testing.T) {
 	const order, product = `POST /orders {} -> 201 {"id": 1}`, `POST /products {} -> 201 {"data": {"id": 1}}`
 	for name, c := range map[string]struct {
 		lines, want []string
@@ -210,7 +210,7 @@ func TestOnlyCookiesThatNoResponseSetsAreWritten(t *testing.T) {
 	requireNote(t, file, "an older value of the cookie sid")
 }
 
-func TestAnIDFillsThePathOfItsPlural(t *testing.T) {
+func TestAnIDFromAResponseIsUsedInAPathWithThePluralOfItsName(t *testing.T) {
 	for singular, plural := range map[string]string{
 		"movie": "movies", "selfie": "selfies", "copy": "copies", "cache": "caches", "niche": "niches", "bus": "buses",
 		"status": "statuses", "address": "addresses", "hero": "heroes", "quiz": "quizzes", "shelf": "shelves",

@@ -193,7 +193,7 @@ func TestParametersFollowTheirStyle(t *testing.T) {
 	}
 }
 
-func TestOperationsAreConvertedOrNamed(t *testing.T) {
+func TestOperationsAreConvertedOrNamedInAComment(t *testing.T) {
 	const (
 		asJSON  = "POST /a Content-Type: application/json "
 		ids     = "parameters: [{name: p, in: query, required: true, type: array, default: [3, 4]"

@@ -36,7 +36,8 @@ type Recorder struct {
 	target   *url.URL
 	listener net.Listener
 	options  HAROptions
-	// keepHost is set once the service has shown that its base URL is the address of the proxy.
+	// keepHost makes the proxy forward the client's Host header unchanged. It is set once the service has shown that
+	// its base URL is the address of the proxy.
 	keepHost atomic.Bool
 
 	mu       sync.Mutex // guards the fields below, and the writes to progress

@@ -74,7 +74,7 @@ var namedKeys = []string{
 	"proxy", "strictSSL", "digest",
 }
 
-func TestEveryAddedFieldIsNamed(t *testing.T) {
+func TestEveryUnknownInputFieldIsNamedInAComment(t *testing.T) {
 	eachInput(t, func(t *testing.T, input tree) {
 		before := input.result()
 		require.Contains(t, string(before.Text), "workflows:")
@@ -95,7 +95,7 @@ func TestEveryAddedFieldIsNamed(t *testing.T) {
 	})
 }
 
-func TestEveryValueMattersOrIsNamed(t *testing.T) {
+func TestEveryInputValueAffectsTheJobFileOrIsNamedInAComment(t *testing.T) {
 	eachInput(t, func(t *testing.T, input tree) {
 		before := input.result()
 		input.root.walk(func(n *node) {

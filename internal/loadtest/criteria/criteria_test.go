@@ -37,7 +37,7 @@ workflows:
 	require.Equal(t, mine, theirs)
 }
 
-func TestFollowersHaveTheDefaultOnErrors(t *testing.T) {
+func TestClientsThatFollowAJobApplyItsDefaultErrorThreshold(t *testing.T) {
 	for stated, want := range map[string]string{
 		"p95 < 1s": "error_rate", "errors{a} < 9": "error_rate{other requests}",
 	} {

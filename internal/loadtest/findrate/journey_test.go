@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-func TestAJourneyEndsWithItsLastRequest(t *testing.T) {
+func TestJourneyTimeExcludesThePauseAfterTheLastRequest(t *testing.T) {
 	job, err := jobfile.Parse("job.yaml", []byte(`{name: a, target: builtin, rate: 9/s, duration: 1s, workflows: [
   {name: plain},
   {name: long, steps: [{name: a, pause: 1s..3s}, {name: b, pause: 4s}, {name: c, pause: 1m}]},
@@ -52,6 +52,7 @@ func TestAStepIsJudgedByTheTimesOfItsIterations(t *testing.T) {
 	}
 }
 
+// The last iterations end under a falling load. Their fast responses must not hide that the full load fails.
 func TestTheEndsOfJourneysDoNotHideAFailure(t *testing.T) {
 	step := taken(t, "p95 < 1s", func(int) stats.Tally { return answered(25, 0, 2*time.Second) })
 	step.Journey = time.Second / 4

@@ -61,7 +61,7 @@ func TestInterimTotalsAbortAJobIfTheyAreNewer(t *testing.T) {
 	}
 }
 
-// Interim totals may not arrive.
+// Without a leading gate, aborting thresholds depend on interim totals, which may not arrive. So the job is cancelled.
 func TestAJobDoesNotRunUnguardedForLong(t *testing.T) {
 	errors := threshold.Condition{Figure: threshold.Errors, Operator: "<", Limit: 1}
 	failing := func(d time.Duration) knowledge {

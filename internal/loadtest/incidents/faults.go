@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// Fault is something that a script does to the cluster or the job.
+// Fault is something that a Script, the simulator's version of a real incident, does to the cluster or the job.
 type Fault struct {
 	Kind        incident.Kind // the kind of event that the fault is to cause
 	From, Until time.Duration // since the job was accepted

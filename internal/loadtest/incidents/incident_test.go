@@ -68,7 +68,7 @@ func TestADamagedResultIsRefusedWithItsCause(t *testing.T) {
 	}
 }
 
-func TestAnOlderResultGivesWhatItHas(t *testing.T) {
+func TestResultsOfEarlierReleasesGiveARecordedOrEstimatedIncident(t *testing.T) {
 	paths, err := filepath.Glob("../../../testdata/released/*/results*.json")
 	require.NoError(t, err)
 	require.NotEmpty(t, paths)
@@ -82,7 +82,7 @@ func TestAnOlderResultGivesWhatItHas(t *testing.T) {
 	}
 }
 
-func TestASearchSaysIfItHasMissedTheOutcome(t *testing.T) {
+func TestASearchSaysIfNoRunHasReproducedTheIncidentsOutcome(t *testing.T) {
 	in := parse(t, large)
 	s := in.Script()
 	same, other := s.Judge(protocol.JobPartial, time.Hour, &in.Record), s.Judge(protocol.JobUnknown, 0, nil)

@@ -16,7 +16,8 @@ import (
 // maxConditions bounds the conditions of a job: each is checked every second.
 const maxConditions = 256
 
-// abortAfter is the default of After: the first requests of a job are often slow.
+// abortAfter is the default of threshold.Condition.After, the time before which a condition does not abort the job. The
+// first requests of a job are often slow.
 const abortAfter = 10 * time.Second
 
 // figures lists the metrics that have a fixed name, unlike percentiles such as p99.

@@ -43,7 +43,7 @@ func TestAStepHasAnInterval(t *testing.T) {
 	}
 }
 
-func TestAThresholdNamesTheTimeOfIterations(t *testing.T) {
+func TestAThresholdCanLimitTheDurationOfIterations(t *testing.T) {
 	const steps = "tags: {team: shop}, steps: [{name: a}, {name: b}]"
 	job, err := parseWithKeys(steps, "'iteration_p95{buy} < 5s'")
 	require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestARowOfUnitsGivesAWarning(t *testing.T) {
+func TestADataFileWithUnitsBelowItsHeaderGivesAWarning(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "parts.csv"), []byte("weight\nkg\n1\n2\n"), 0o600))
 	job, err := Parse(filepath.Join(folder, "job.yaml"), []byte(`

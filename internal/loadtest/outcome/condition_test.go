@@ -162,6 +162,7 @@ func TestTheSummaryShowsStepsAndTraffic(t *testing.T) {
 	require.Equal(t, 1000.0, *d.Workflows[0].Steps[0].Service.P99)
 }
 
+// The rate of a running job comes from its time series, so totals that are ahead of the series do not raise it.
 func TestTheRateOfARunningJobDoesNotFollowItsNewerTotals(t *testing.T) {
 	e := Ending{Result: result(protocol.JobRunning), Course: courseOf(3)}
 	rate := e.Document().Rate
@@ -195,7 +196,7 @@ func TestLostLoadCountsWithAWarmUp(t *testing.T) {
 	require.True(t, all[len(all)-1].Crossed)
 }
 
-func TestANearMissIsNotZeroPercent(t *testing.T) {
+func TestATinyMarginIsShownAsLessThanOnePercent(t *testing.T) {
 	require.Equal(t, "less than 1% below", margin(threshold.PerSecond, 48.78, 49))
 	require.Equal(t, "2% below", margin(threshold.PerSecond, 48, 49))
 }

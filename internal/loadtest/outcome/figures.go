@@ -51,8 +51,9 @@ func (f *figures) lateShare() float64 {
 	return min(float64(f.span.Late)/float64(max(f.span.Length, 1)), 1)
 }
 
-// spanOf returns the span of the workflows that have a condition's requests, and the duration of their rate. That is
-// longer if some of the sent requests belong to iterations of the warm-up, but at most by the warm-up.
+// spanOf returns the span of the workflows that have a condition's requests, and the duration by which the sent
+// requests are divided to give their rate. The duration exceeds the span if some of these requests belong to iterations
+// of the warm-up, but at most by the length of the warm-up.
 func spanOf(
 	c *threshold.Condition, course *series.Recorder, measured *series.Measured, warmUp time.Duration, sent uint64,
 ) (span series.Span, duration time.Duration) {

@@ -141,6 +141,7 @@ func TestHolesInTheSeriesAreNoFailureOfTheTarget(t *testing.T) {
 	}
 }
 
+// The gate's totals are enough to abort a job, even if its time series has no windows.
 func TestTheGatesTotalsAbortAJobWithoutWindows(t *testing.T) {
 	thresholds := conditions(t, 2*time.Second, "errors < 1 or abort after 5s")
 	crossed := Violated(thresholds, series.New(series.Config{}), withHole(true).Result.Measured)
@@ -155,6 +156,7 @@ func abortedByErrors(t threshold.Set) results.Threshold {
 	return f.judgeSoFar(&t.Conditions[0], &t)
 }
 
+// If a threshold has aborted the job while results were late, and holds once they have arrived, there is no verdict.
 func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 	e, thresholds := withHole(true), conditions(t, 2*time.Second, "error_rate < 20% or abort")
 	aborted := abortedByErrors(thresholds)
@@ -168,6 +170,8 @@ func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 	}
 }
 
+// Interim totals have aborted the job. The result meets the threshold, but may lack their newest requests, so the
+// threshold is undecided.
 func TestAnAbortIsNotRefutedByAResultThatMayBeOlder(t *testing.T) {
 	for state, want := range map[protocol.JobState]string{
 		protocol.JobRunning: "? error_rate < 20%  100%  (undecided: ended early)",
@@ -194,7 +198,7 @@ func TestAnAbortWithoutASilentWorkersRequestsNeedsConfirmation(t *testing.T) {
 	}
 }
 
-func TestATimeoutFailsTheTargetOnlyByItsResponses(t *testing.T) {
+func TestATimedOutJobBlamesTheTargetOnlyIfItsResponsesCrossAThreshold(t *testing.T) {
 	e := withHole(true)
 	e.Result.State, e.Result.Incident = protocol.JobTimeout, &incident.Record{}
 	e.Judge(conditions(t, 2*time.Second, "errors < 1"))
@@ -206,7 +210,7 @@ func TestATimeoutFailsTheTargetOnlyByItsResponses(t *testing.T) {
 	require.Contains(t, e.printed(false), "because of the cluster (gate replaced)")
 }
 
-func TestAFailedJobFailsTheTargetOnlyByItsResponses(t *testing.T) {
+func TestAFailedJobBlamesTheTargetOnlyIfItsResponsesCrossAThreshold(t *testing.T) {
 	e := withHole(true)
 	e.Result.State, e.Result.Message = protocol.JobFailed, "no worker has the function"
 	e.Judge(conditions(t, 2*time.Second, "requests > 500"))

@@ -120,6 +120,7 @@ func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
 	}
 }
 
+// If the first entry spans several windows, the load may have begun in any of them, so the rate is a range.
 func TestARateOfUsersHasTheTimeOfAFirstEntryThatSpansSeveralWindows(t *testing.T) {
 	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn", untilDone: true}.run()
 	e.Result.Measured.Begin, e.Result.Elapsed = -5, 25*time.Second
@@ -164,7 +165,7 @@ func TestAnIterationThatWasNotSentCountsWithAllItsSteps(t *testing.T) {
 	require.Equal(t, "60%", e.Thresholds[len(e.Thresholds)-1].Seen)
 }
 
-func TestTheRateOfAPartLeavesOutTheWaitToo(t *testing.T) {
+func TestTheRateOfAWorkflowDatacenterOrStepExcludesTheWaitBetweenWorkflows(t *testing.T) {
 	for _, of := range []threshold.Part{{Workflow: "wf"}, {Workflow: "next"}, {Datacenter: "dc-a"}, {Step: "login"}} {
 		e := sequence{seconds: withOutage, steps: true, warmUp: time.Second}.run()
 		set := conditions(t, time.Second)

@@ -112,6 +112,7 @@ func TestAJobMayAllowAPartToLoseLoad(t *testing.T) {
 	}
 }
 
+// Refused requests are those whose results the gate has refused, because a lost worker has reported them too late.
 func TestTheOutcomesOfRefusedRequestsCount(t *testing.T) {
 	for _, c := range []struct {
 		text, workflow string
@@ -153,6 +154,7 @@ func TestTimeoutsOfALostWorkerDoNotFailTheTarget(t *testing.T) {
 	require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, conditions(t, 0, "errors < 1").Conditions[0], 0.01))
 }
 
+// For a threshold such as "rate > 95%", a step counts as sent to the same share of the plan as its workflow.
 func TestAStepHasTheSentShareOfItsWorkflow(t *testing.T) {
 	var waiting stats.Line
 	waiting.Applied.NotSent[stats.NotStarted] = 10

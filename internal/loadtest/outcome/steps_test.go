@@ -57,6 +57,7 @@ func TestTheRateOfAStepLeavesOutThePausesAroundIt(t *testing.T) {
 	require.Equal(t, "20/s", seen, "the sum of its steps")
 }
 
+// Steps beyond stats.MaxSteps are pooled, which means counted together, so a threshold on the tag of one cannot pass.
 func TestATagOfAPooledStepGivesNoPass(t *testing.T) {
 	steps := "      - {name: first, tags: {page: 'a,b'}}\n"
 	for i := range stats.MaxSteps - 1 {

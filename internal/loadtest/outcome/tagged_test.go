@@ -28,7 +28,7 @@ workflows:
       - {name: again, tags: {page: cart}}
 `
 
-func TestAThresholdIsAboutAllThatHasATag(t *testing.T) {
+func TestAThresholdOnATagCoversAllWorkflowsAndStepsWithThatTag(t *testing.T) {
 	sample := func(ms time.Duration) stats.Sample {
 		return stats.Sample{Outcome: stats.OK, Latency: ms * time.Millisecond, Service: ms * time.Millisecond}
 	}

@@ -116,7 +116,8 @@ func (e *Ending) Measured() *series.Measured {
 	return evidenceOf(e.Result, e.WarmUp, e.Course).measured
 }
 
-// shares compares a result with the thresholds that every job has. delay is the p99 of the generator delay.
+// shares compares a result with the thresholds that every job has. delay is the p99 of the generator delay. Refused
+// results are those that the gate has not counted, because a lost worker has reported them too late.
 func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []results.Threshold {
 	sum, requests := &r.Books.Sum, sumOf(r)
 	lost := less(unsent(sum), neverDue(r, r.Books.Lines)) + sum.Refused.Sent()

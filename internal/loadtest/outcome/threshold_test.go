@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
+// Load that was not run counts as lost, unless its workflow had started nowhere when the job was cancelled.
 func TestOnlyLoadThatACancellationKeptFromStartingIsNotLost(t *testing.T) {
 	const none, half, all = "0% (0 of 100)", "50% (50 of 100)", "100% (100 of 100)"
 	notRun, ran := stats.Line{NotRun: 50}, stats.Line{Applied: stats.Counts{OK: 50}}

@@ -17,7 +17,8 @@ type uncertainty struct {
 	cause string // its name in results
 	code  int    // the exit code of a run in which it leaves a threshold undecided
 	text  string
-	// find returns what is unknown about a part for this reason, and whether the job tolerates that much.
+	// find returns the gap, which is what is unknown about a part for this reason, and whether the job tolerates a gap
+	// of that size.
 	find func(*part) (gap threshold.Gap, isTolerated bool)
 }
 

@@ -82,6 +82,7 @@ func TestALostWorkerDoesNotHideABrokenTarget(t *testing.T) {
 	}
 }
 
+// Without the gate's totals, the time series cannot tell which failures belong to the warm-up.
 func TestTheSeriesAloneDoesNotFailARunWithAWarmUp(t *testing.T) {
 	for warmUp, want := range map[time.Duration]int{0: exitcode.Failed, time.Second: exitcode.Incomplete} {
 		e := divided(func(workflow string, s *load.Sample) {
@@ -107,7 +108,7 @@ func TestAQuickFailureInTheSeriesIsNoResponseTime(t *testing.T) {
 	require.LessOrEqual(t, e.Thresholds[len(e.Thresholds)-1].Range.Low, 10.1)
 }
 
-func TestAStallGivesNoPassUnderALowerLimit(t *testing.T) {
+func TestAGeneratorStallCannotSatisfyALowerBoundOnResponseTimes(t *testing.T) {
 	for text, want := range map[string]int{"max >= 400ms": exitcode.Unreliable, "max < 2s": exitcode.OK} {
 		count := 0
 		e := judgedBy(t, divided(func(_ string, s *load.Sample) {
@@ -135,7 +136,8 @@ func TestATimeoutNeverPassesALimitThatItHasReached(t *testing.T) {
 	}
 }
 
-// Every tenth request of the workflow wf fails.
+// The default threshold on errors applies to the requests that no stated threshold limits. Every tenth request of the
+// workflow wf fails.
 func TestTheDefaultCoversErrorsWithoutAStatedLimit(t *testing.T) {
 	const advice = ", must be < 1% by default; to allow that, add the threshold 'error_rate <= 10%'\n"
 	for stated, want := range map[string]string{

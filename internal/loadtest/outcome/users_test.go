@@ -58,6 +58,7 @@ func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
 	require.EqualValues(t, 500, e.Document().Reconciliation[2].UserSecondsLost)
 }
 
+// Load that is lost at a handover in the warm-up must not fail a threshold on the sent share of the plan.
 func TestAHandoverInTheWarmUpLowersNoShareOfThePlan(t *testing.T) {
 	for lastEntry, want := range map[uint64]int{1: exitcode.Incomplete, 6: exitcode.Failed} {
 		e := withUsers(stats.Line{UserTimeLost: 100_000}, stats.Line{}, func(string, *load.Sample) {})
@@ -67,6 +68,7 @@ func TestAHandoverInTheWarmUpLowersNoShareOfThePlan(t *testing.T) {
 	}
 }
 
+// Without a final result, users may have sent any number of further requests, so the error rate is undecided.
 func TestAShareOfUsersWithoutAResultDecidesNothing(t *testing.T) {
 	r := &protocol.JobResult{State: protocol.JobRunning}
 	r.Books.Sum.Applied, r.Books.Sum.Open = stats.Counts{OK: 14, Failed: 2}, 1
@@ -87,6 +89,7 @@ func TestARateWithoutAResultDecidesNothing(t *testing.T) {
 	require.True(t, e.Thresholds[len(e.Thresholds)-1].Undecided, e.printed(false))
 }
 
+// The users of a lost worker may have sent any number of requests, so the share of failed requests is undecided.
 func TestAShareOfUsersWithALostWorkerDecidesNothing(t *testing.T) {
 	for isLost, want := range map[bool]int{false: exitcode.Failed, true: exitcode.Incomplete} {
 		r := &protocol.JobResult{State: protocol.JobCompleted, Planned: 16}

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-func TestAJourneyThatWasNotSentCountsWithAllItsSteps(t *testing.T) {
+func TestViewsCountAnUnsentIterationWithAllItsSteps(t *testing.T) {
 	var tally stats.Tally
 	for range 10 {
 		for _, step := range []string{"login", "browse", "pay"} {

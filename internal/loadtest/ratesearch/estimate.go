@@ -15,7 +15,7 @@ type Estimate struct {
 // The grid of rates whose probabilities are computed.
 const (
 	resolution = 0.01 // of the logarithm of the rate
-	margin     = 0.7  // how far the grid reaches beyond the bracket
+	margin     = 0.7  // how far the grid reaches beyond the range that probably has the highest rate
 )
 
 // The unknown properties of a target, besides its highest rate. The function estimate tries all combinations.
@@ -35,7 +35,8 @@ const (
 	systematic = 1.01
 )
 
-// estimate returns the highest rate that holds, which is probably between two rates.
+// estimate returns the highest rate that holds, which is probably between low and high. A bad request is one that is
+// too slow or has failed.
 //
 // The estimate is Bayesian. Each candidate rate has a probability, which each step multiplies by the likelihood of its
 // number of bad requests. The model is that a step at the highest rate has exactly the allowed number, and that this

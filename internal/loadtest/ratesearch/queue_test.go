@@ -15,7 +15,7 @@ type queue struct {
 	limit   time.Duration // the limit on the p99
 	errors  float64       // share of the requests that fail, at any rate
 	slow    time.Duration // extra time of each response, which occupies no server
-	endless bool          // steps do not check for growing response times
+	endless bool          // the steps of the search do not check for growing response times
 	sends   float64       // arrivals a second that the load generator can send; 0: any
 }
 
@@ -41,7 +41,8 @@ func (q queue) highest() float64 {
 	return low
 }
 
-// lateAfterHours returns the share of requests beyond the limit in a long step: there is no simple formula for M/D/n.
+// lateAfterHours returns the share of requests slower than the limit, by simulating a very long step: there is no
+// simple formula for M/D/n.
 func (q queue) lateAfterHours(rate float64) float64 {
 	q.endless = true
 	length := time.Duration(200_000 / rate * float64(time.Second))
@@ -69,7 +70,7 @@ func (q queue) late(rate float64) float64 {
 		wait*(spare*math.Exp(-served*limit)-served*math.Exp(-spare*limit))/(spare-served)
 }
 
-// run simulates a step.
+// run simulates one step of a search: a period of load at one rate.
 func (q queue) run(d Decision, random *rand.Rand) Step {
 	const part = time.Second / 4
 	length, warmUp, at := d.Length.Seconds(), d.WarmUp.Seconds(), 0.0

@@ -33,7 +33,7 @@ func (c Config) measuring() time.Duration { return max(c.For-c.Waiting(), min(c.
 // MinTime is the shortest time for a search, without Config.Waiting.
 const MinTime = 20 * time.Second
 
-// Step is what was measured at one rate.
+// Step is what was measured in one period of load at one rate. A rate holds if its step meets all criteria.
 type Step struct {
 	Rate     float64 // as planned
 	Took     time.Duration

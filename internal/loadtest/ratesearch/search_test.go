@@ -96,7 +96,7 @@ func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
 	}
 }
 
-func TestASearchThatNothingStopsEnds(t *testing.T) {
+func TestASearchEndsAtTheHighestRateIfAllRatesHold(t *testing.T) {
 	fast := queue{servers: 1, service: time.Microsecond, limit: time.Second}
 	c := config()
 	c.Highest = 1000
@@ -170,7 +170,7 @@ func TestABurstIsNotMistakenForASustainableRate(t *testing.T) {
 	}
 }
 
-func TestOnlySteadyGrowthIsAQueueThatFills(t *testing.T) {
+func TestOnlySteadilyGrowingResponseTimesCountAsOverload(t *testing.T) {
 	grows := func(means ...time.Duration) bool {
 		for i := range means {
 			means[i] *= time.Millisecond
@@ -183,7 +183,7 @@ func TestOnlySteadyGrowthIsAQueueThatFills(t *testing.T) {
 	require.False(t, grows(20, 21), "too short")
 }
 
-func TestEachStepWaitsForAJourney(t *testing.T) {
+func TestEachStepAllowsForTheLengthOfAnIteration(t *testing.T) {
 	plain, c := config(), config()
 	c.Journey = 40 * time.Second
 	c.For += c.Waiting()

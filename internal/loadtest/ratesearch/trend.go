@@ -8,8 +8,9 @@ import (
 // horizon is how far ahead Grows extrapolates the growth of response times.
 const horizon = 30 * time.Second
 
-// Grows reports whether the response times of a step grow fast enough to exceed limit within horizon. means are the
-// average response times of consecutive intervals, and every is the length of an interval.
+// Grows reports whether the response times of a step (a period of load at one rate) grow fast enough to exceed limit
+// within horizon. means are the average response times of consecutive intervals, and every is the length of an
+// interval.
 //
 // A slightly overloaded target becomes slow only after a while. Its queue grows steadily, whereas the queue of a
 // healthy target rises and falls. So the mean growth must exceed three standard errors.

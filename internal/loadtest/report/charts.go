@@ -18,7 +18,8 @@ type section struct {
 	Charts []chart
 }
 
-// sectionsOf returns all charts of a job. d has the measured totals, so that the legends agree with the tiles.
+// sectionsOf returns all charts of a job. d must come from Document.AsMeasured, so that the legends agree with the
+// figures at the top of the page.
 func sectionsOf(d *results.Document) []section {
 	s := d.Series
 	if s == nil || len(s.Points) == 0 {

@@ -19,7 +19,7 @@ var highestText string
 type highest struct {
 	*results.HighestRate
 	Answer string
-	ByRate []results.RateStep // the steps, the lowest rate first
+	ByRate []results.RateStep // the steps of the search, each a period at one rate; the lowest rate first
 	Curve  chart              // response times by rate
 	Dots   []line             // the steps as dots on Curve
 

@@ -19,7 +19,8 @@ type outcomeRow struct {
 	Causes      []results.Cause
 }
 
-// outcomesOf returns the requests that have ended, and then the rest of the plan, as far as there are any.
+// outcomesOf returns a table of the requests that have ended, and a table of the planned requests that were interrupted
+// or not sent. It omits empty tables.
 func outcomesOf(d *results.Document) (tables []outcomeTable) {
 	for _, t := range []outcomeTable{
 		{"Ended", "Share of ended requests", []outcomeRow{
@@ -49,7 +50,7 @@ func (p *page) IsOfWarmUp(f results.Failure) bool {
 		hasCause := func(c results.Cause) bool { return c.Cause == f.Cause && c.Count > 0 }
 		return w.Name == f.Workflow && slices.ContainsFunc(w.Causes, hasCause)
 	})
-	if !isMeasured || p.Series == nil || len(p.Clocks) > 0 { // A wrong clock says nothing about the time.
+	if !isMeasured || p.Series == nil || len(p.Clocks) > 0 { // Timestamps cannot be compared if a wall clock was wrong.
 		return !isMeasured
 	}
 	sent := f.At.Add(-results.Duration(f.TookMS))

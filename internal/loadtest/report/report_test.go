@@ -159,7 +159,7 @@ func TestPageOfARunningJobSaysWhatIsKnown(t *testing.T) {
 }
 
 // The totals of a running job are newer than its points.
-func TestRatesOfARunningJobDoNotFollowItsTotals(t *testing.T) {
+func TestRatesOfARunningJobIgnoreItsNewerTotals(t *testing.T) {
 	rates := func(newer uint64) []string {
 		d := sample()
 		d.State, d.Complete, d.Rate, d.Requests = "RUNNING", false, 321, d.Requests+newer
@@ -234,14 +234,14 @@ func TestTheReportOfARunWithoutAResultIsNotLive(t *testing.T) {
 	require.Contains(t, written(t, &results.Document{State: "RUNNING", ExitCode: exitcode.Incomplete}), ">no verdict<")
 }
 
-func TestTheTimeInTheQueueIsShownApart(t *testing.T) {
+func TestQueueTimeIsShownSeparatelyFromRunTime(t *testing.T) {
 	d := &results.Document{State: "QUEUED", ElapsedMS: 6700, WaitedMS: 6700, Live: &results.Live{Place: 2}}
 	require.Contains(t, written(t, d), "waiting for 6.7s, place 2 in the queue")
 	d.State, d.ElapsedMS, d.Live = "COMPLETED", 16700, nil
 	require.Contains(t, written(t, d), "ran for 10s, after 6.7s in the queue")
 }
 
-func TestTheDetailsOfAReportAreForPeople(t *testing.T) {
+func TestAReportMarksWarmUpFailuresAndFormatsTimes(t *testing.T) {
 	start := time.Date(2026, 11, 25, 14, 2, 0, 0, time.UTC)
 	causes := results.Counts{Causes: []results.Cause{{Cause: "status 503", Count: 1}}}
 	page := written(t, &results.Document{

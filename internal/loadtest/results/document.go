@@ -57,7 +57,8 @@ type Document struct {
 	Latency Quantiles `json:"latency_from_plan" jsonschema:"response time, including the wait to be sent"`
 	Service Quantiles `json:"latency_from_send" jsonschema:"response time, excluding it"`
 	SendLag Quantiles `json:"send_lag" jsonschema:"generator delay: the wait to be sent"`
-	// Phases add up to the response time without the wait to be sent.
+	// Phases are the parts of a request, such as lookup and connect. They add up to the response time without the wait
+	// to be sent.
 	Phases map[string]Quantiles `json:"phases,omitempty" jsonschema:"of requests that had them: docs/load/results.md"`
 
 	Measured *Measured `json:"measured,omitempty" jsonschema:"what is judged and compared; older files lack it"`

@@ -25,7 +25,7 @@ type Measured struct {
 	Workflows  []Workflow           `json:"workflows"`
 }
 
-// MeasuredOf returns the totals of a document that has only measured requests.
+// MeasuredOf returns the totals of a document from which the warm-up has already been left out.
 func MeasuredOf(d *Document) *Measured {
 	return &Measured{
 		Planned: d.Planned, Iterations: d.Iterations, Throughput: d.Throughput, Rate: d.Rate,

@@ -57,7 +57,8 @@ func (t *Threshold) Bound() string {
 	return "<= " + t.Limit
 }
 
-// Note returns what tables show beside the value: the cause of an undecided threshold, or else the margin.
+// Note returns what tables show beside the value: the cause of an undecided threshold, or else how far the value is
+// from the limit.
 func (t *Threshold) Note() string {
 	note := t.Margin
 	if t.Cause != "" {

@@ -7,12 +7,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// Duration converts a time in milliseconds.
+// Duration converts a number of milliseconds to a time.Duration.
 func Duration(ms float64) time.Duration {
 	return time.Duration(math.Round(ms * float64(time.Millisecond)))
 }
 
-// TimeFigure is a figure of Quantiles, as a condition without a limit.
+// TimeFigure is one statistic of Quantiles, such as the mean or the p99. Its Condition names the statistic, and has no
+// limit.
 type TimeFigure struct {
 	threshold.Condition
 	Of func(*Quantiles) *float64
@@ -34,8 +35,8 @@ func TimeFigures() []TimeFigure {
 	}
 }
 
-// RangeOf returns the range of a measured figure, given how many requests had no response time. Older results have no
-// ranges, so the nearest quantiles that they have are the bounds.
+// RangeOf returns the lowest and the highest value that a statistic could have if the untimed requests, which have no
+// response time, were included. Older results store no ranges, so the nearest quantiles that they have are the bounds.
 func (q *Quantiles) RangeOf(f *TimeFigure, untimed uint64) *Range {
 	if r := q.Ranges[f.Name]; r != nil {
 		return r

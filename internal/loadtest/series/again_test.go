@@ -25,7 +25,7 @@ func TestPointsAreComputedAgainWhereTheyHaveChanged(t *testing.T) {
 		for range 150 {
 			switch random.IntN(10) {
 			case 0:
-				newest += random.IntN(100) // the gate was silent
+				newest += random.IntN(100) // no windows arrive for a while
 			case 1:
 				failed += 3
 				r.failures(stats.Causes{{Outcome: stats.Failed, Name: "refused", Count: failed}})
@@ -45,7 +45,7 @@ func TestPointsAreComputedAgainWhereTheyHaveChanged(t *testing.T) {
 	}
 }
 
-func TestPointsThatStayAreNotComputedAgain(t *testing.T) {
+func TestUnchangedPointsAreNotComputedAgain(t *testing.T) {
 	r := New(Config{Window: time.Second})
 	for k := range int64(MaxPoints) {
 		r.take(windowOf(k, 1, 2, two...))

@@ -51,8 +51,8 @@ func (of Timed) ofCell(c *cell) *stats.Sketch {
 	return &c.latency
 }
 
-// Intervals returns the intervals of some times, from an offset on. If times is not nil, the quantiles are of those,
-// and the series only tells how much they vary.
+// Intervals returns the confidence intervals for the times that of selects, from the offset from on. If times is not
+// nil, the quantiles are taken from times, and the series only tells how much they vary.
 func (r *Recorder) Intervals(of Timed, from time.Duration, times *stats.Sketch) Interval {
 	r.mu.Lock()
 	defer r.mu.Unlock()

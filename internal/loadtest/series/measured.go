@@ -134,8 +134,9 @@ func (t tallies) addWindow(w *stats.Window) {
 	}
 }
 
-// divide adds each part of a window to warming, which may be nil, if it belongs to the warm-up, and otherwise to after.
-// A part with merged entries may have requests of much earlier windows, so it counts as warm-up: then mixed is true.
+// divide adds each part of a window to warming, which may be nil, if the part belongs to the warm-up, and otherwise to
+// after. A part into which several entries were merged may have requests of much earlier windows, so it counts as
+// warm-up: then mixed is true.
 func (r *Recorder) divide(w *stats.Window, warming, after tallies) (mixed bool) {
 	isAfter := r.since(w.K) >= r.config.WarmUp || r.config.WarmUp == 0
 	for i := range w.Parts {

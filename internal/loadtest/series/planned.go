@@ -20,7 +20,7 @@ func plansOf(config Config) map[place]load.Plan {
 	}
 	for name, plan := range config.Plans {
 		if plan.Closed {
-			continue // what is due depends on the target
+			continue // in a closed model, the number of requests depends on the target
 		}
 		plans[place{workflow: name}] = plan
 		if parts, err := plan.Split(weights); err == nil {

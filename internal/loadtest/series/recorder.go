@@ -53,7 +53,7 @@ type Recorder struct {
 	completed  bool     // the job has sent all of its load
 	whole      []string // see wholeWorkflows
 	stopped    delays   // see stoppedAfter; nil until the job has ended
-	hasAllEnds bool     // last is known for each workflow, even if only a window's counts are left
+	hasAllEnds bool     // last is known for each workflow, even if some windows were reduced to their counts; see gap
 
 	rules   []measured.Applied // from the result: how much of each workflow is warm-up
 	rulesOf time.Duration      // the job's warm-up, from which the gate has derived rules
@@ -138,7 +138,7 @@ func (r *Recorder) windows(windows []stats.Window) {
 	}
 }
 
-// gap records windows of which only the counts are left.
+// gap records the windows of pushes that the gate has dropped. Only the total counts of these windows are left.
 func (r *Recorder) gap(g protocol.Gap) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-func TestARefusedConnectionIsNoResponse(t *testing.T) {
+func TestARefusedConnectionDoesNotCountAsAResponse(t *testing.T) {
 	const slow, quick = 200 * time.Millisecond, time.Millisecond
 	answered := stats.Sample{
 		Outcome: stats.Failed, Status: 500, Latency: slow, Service: slow, Phases: stats.Phases{FirstByte: slow},

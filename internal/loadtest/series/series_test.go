@@ -117,7 +117,7 @@ func TestLoadStartsWithinAWindow(t *testing.T) {
 }
 
 // Only the first windows show when load started. They are not kept in a long job.
-func TestALongJobKeepsItsPlannedRateWithoutAViewer(t *testing.T) {
+func TestPlannedRatesDoNotDependOnCallsOfSeries(t *testing.T) {
 	const last = 400
 	plans := map[string]load.Plan{"login": {Rate: load.PerSecond(80), Duration: last * size}}
 	var all []*Series
@@ -235,7 +235,7 @@ func TestLostReportsDoNotMakeTheLoadLonger(t *testing.T) {
 	require.Equal(t, time.Second, spanOf(r, 0), "the rest is the wait for the last answers")
 }
 
-func TestLoadIsDueUntilItsEnd(t *testing.T) {
+func TestTheSpanOfACompletedJobIsItsPlannedDuration(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(1), Duration: time.Second}
 	r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
 	feed := r.Callbacks()
@@ -304,7 +304,7 @@ func TestWorkflowsThatWaitForEachOtherAreNotOnTime(t *testing.T) {
 }
 
 // Load begins within a window, so one second of load touches five windows of 250 ms.
-func TestStepsOfUsersMakeTheLoadLongerOnlyIfTheyContinue(t *testing.T) {
+func TestTheSpanGrowsOnlyIfUsersSendAfterThePlanEnds(t *testing.T) {
 	plan := load.WithUsers(load.Stage{From: 3, To: 3, For: time.Second})
 	for last, want := range map[int64]time.Duration{4: time.Second, 12: 3 * time.Second} {
 		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
@@ -382,7 +382,7 @@ func TestTheStartOfTheLoadIsFoundAlthoughTheTargetIsSlow(t *testing.T) {
 }
 
 // The load begins in the middle of a window, and so touches five windows.
-func TestAHealthyTargetAnswersAllThatIsDue(t *testing.T) {
+func TestThroughputOfAHealthyTargetEqualsThePlannedRate(t *testing.T) {
 	for _, plan := range []load.Plan{
 		{Rate: load.PerSecond(40), Duration: time.Second},
 		load.WithUsers(load.Stage{From: 3, To: 3, For: time.Second}),

@@ -42,7 +42,7 @@ func (r *Recorder) workflows(step string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.started)), func(name string) bool {
 		_, hasSent := r.steps[place{workflow: name, step: step}]
 		isPlanned := slices.ContainsFunc(r.config.Steps[name], func(s Step) bool { return s.Name == step })
-		// Windows of which only the counts are left name no workflow, and have no plan.
+		// The windows of dropped pushes have only total counts. They are recorded under the name "", which has no plan.
 		return name == "" && len(r.started) > 1 || step != "" && !isPlanned && !hasSent
 	})
 }
@@ -51,8 +51,9 @@ func (r *Recorder) workflows(step string) []string {
 func (r *Recorder) Span(workflows []string, warmUp time.Duration) Span {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// A Go function may spread its requests in any way, so the plan does not tell which of them follow the warm-up. If
-	// the job's stored criteria lack After, workflows with steps cannot be distinguished from functions.
+	// A workflow has a tail if its span lasts until its last request is sent, beyond the end of its plan. A Go function
+	// may spread its requests in any way, so the plan does not tell which of them follow the warm-up. If a stored job
+	// lacks Config.After, workflows with steps cannot be distinguished from functions.
 	hasTail := func(name string) bool {
 		isFunction := r.config.Steps[name] == nil
 		return r.iterate[name] && (r.config.Plans[name].Closed || isFunction && (warmUp > 0 || r.config.After == nil))

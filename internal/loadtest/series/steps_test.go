@@ -63,7 +63,7 @@ func TestTheSpanComesFromThePlans(t *testing.T) {
 
 // Two iterations a second begin for 20 s, and each reaches the step pay 6 s later. After a warm-up of 10 s, pay is
 // measured for 16 s.
-func TestRequestsOfTheWarmUpsIterationsAreCarried(t *testing.T) {
+func TestCarriedCountsRequestsOfIterationsBegunInTheWarmUp(t *testing.T) {
 	const s = time.Second
 	r := New(Config{
 		Window: s, WarmUp: 10 * s, Plans: map[string]load.Plan{"buy": {Rate: load.PerSecond(2), Duration: 20 * s}},

@@ -156,7 +156,8 @@ func (t *table) add(w *stats.Window) {
 			t.at(where, w.K).merge(&c)
 		}
 		for j := range p.Tally.Steps {
-			// Steps have no phases, so the workflow's failed connections go to the first steps that have failed.
+			// Only the workflow's tally shows how many connections have failed, so attribute them to the first steps
+			// that have failures.
 			s := &p.Tally.Steps[j]
 			step := cell{counts: s.Counts, latency: s.Service, unconnected: min(s.Counts.Failed, c.unconnected)}
 			step.untimed = min(step.unconnected, c.untimed)

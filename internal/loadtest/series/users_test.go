@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-func TestTheWarmUpHasItsShareOfTheTimeOfUsers(t *testing.T) {
+func TestWarmUpShareIsAFractionOfThePlannedUserTime(t *testing.T) {
 	const s = time.Second
 	plan := load.WithUsers(load.Stage{To: 10, For: 10 * s}, load.Stage{From: 10, To: 10, For: 15 * s})
 	r := &Recorder{config: Config{Plans: map[string]load.Plan{"first": plan, "later": plan}, Later: []string{"later"}}}

@@ -153,8 +153,9 @@ func (r *Recorder) lateWorker(workflow string) time.Duration {
 	return 0
 }
 
-// endOf returns when the last window of a workflow ends, since the start of the first window. Windows of which only the
-// counts are left may belong to any workflow, until the gate's totals tell the last window of each workflow.
+// endOf returns when the last window of a workflow ends, since the start of the first window. The windows of dropped
+// pushes have only total counts, so they may belong to any workflow, until the gate's totals tell the last window of
+// each workflow.
 func (r *Recorder) endOf(workflow string) time.Duration {
 	last := r.last[workflow]
 	if !r.hasAllEnds {

@@ -38,7 +38,7 @@ func varied(t *testing.T, random *rand.Rand) string {
 	return folder
 }
 
-func TestTheCheckAgreesWithTheLibraryOnWholeFiles(t *testing.T) {
+func TestTheCheckAndBboltBothAcceptIntactFiles(t *testing.T) {
 	for seed := range uint64(3) {
 		folder := varied(t, rand.New(rand.NewPCG(seed, 0)))
 		f, err := OpenStopped(folder)
@@ -53,7 +53,7 @@ func TestTheCheckAgreesWithTheLibraryOnWholeFiles(t *testing.T) {
 	}
 }
 
-// bbolt would loop for ever on such a file, and take all memory.
+// Without the check, bbolt could loop for ever on a file with a damaged page, and take all memory.
 func TestAChangedByteInEachPageIsDetected(t *testing.T) {
 	folder := varied(t, rand.New(rand.NewPCG(1, 0)))
 	path := filepath.Join(folder, FileName)

@@ -17,7 +17,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-func TestAFileIsALedger(t *testing.T) {
+func TestAFileMeetsTheLedgerContract(t *testing.T) {
 	folder, last := filepath.Join(t.TempDir(), "new", "folder"), (*File)(nil)
 	t.Cleanup(func() { require.NoError(t, last.Close()) })
 	require.NoError(t, envtest.CheckLedger(func() (ledger.Ledger, error) {
@@ -30,7 +30,7 @@ func TestAFileIsALedger(t *testing.T) {
 	}))
 }
 
-func TestOneProcessHasTheFile(t *testing.T) {
+func TestOnlyOneProcessCanOpenTheFile(t *testing.T) {
 	folder := t.TempDir()
 	f, err := Open(folder)
 	require.NoError(t, err)
@@ -143,7 +143,7 @@ func TestCompactKeepsTheRecordsAndFreesTheRest(t *testing.T) {
 	require.NoError(t, f.Close())
 }
 
-func TestABackupIsALedgerAndReplacesNothing(t *testing.T) {
+func TestABackupIsAValidLedgerAndOverwritesNoFile(t *testing.T) {
 	folder, other := filled(t), t.TempDir()
 	f, err := OpenStopped(folder)
 	require.NoError(t, err)

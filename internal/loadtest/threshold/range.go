@@ -35,7 +35,7 @@ type Gap struct {
 	Touched   float64       // measured response times that the load generator may have lengthened
 	Inflation time.Duration // by how much each of those times may be too long
 	Excused   float64       // measured errors that the load generator may have caused
-	Quick     float64       // measured times that may belong to quick failures, and so not be response times
+	Quick     float64       // measured times that may be of requests that failed at once, which have no response time
 
 	Shorter, Longer time.Duration // by how much the span may differ
 	Punctual        bool          // Known.OnTime may be too low

@@ -23,7 +23,7 @@ const (
 	interrupted        // it was sent, and has waited for half of its time
 	lost               // nothing is known, not even whether it was sent
 	stalled            // the load generator has added up to maxStall to its time, and may have failed it
-	quick              // it may be a quick failure, whose time is among the response times
+	quick              // it may have failed at once, although its time is counted among the response times
 	hidings
 )
 
@@ -177,7 +177,7 @@ func TestTheRangeContainsTheTrueValueAndNarrows(t *testing.T) {
 	})
 }
 
-func TestRequestsWithoutABoundLeaveOnlyWhatIsCertain(t *testing.T) {
+func TestRangesWithAnUnboundedNumberOfUnknownRequests(t *testing.T) {
 	k, _ := observe([]request{{exists: true, took: time.Second}, {exists: true, failed: true, took: 3 * time.Second}})
 	inf := math.Inf(1)
 	for want, c := range map[Range]Condition{

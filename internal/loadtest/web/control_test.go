@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestOnlyThePageItselfChangesItsJob(t *testing.T) {
+func TestChangesNeedTheSameOriginAndThePagesKey(t *testing.T) {
 	page, calls := NewPage(nil), 0
 	post := func(header ...string) int {
 		r := httptest.NewRequest(http.MethodPost, "/change", strings.NewReader("action=rate&rate=+5/s&workflow=w"))

@@ -42,7 +42,7 @@ type ViewerHandler func(w http.ResponseWriter, r *http.Request, viewer string)
 
 const (
 	maxListed   = 100             // jobs in the list: the newest
-	maxListWait = 2 * time.Second // for the figures of the listed jobs; the next update has the rest
+	maxListWait = 2 * time.Second // wait for the figures of the listed jobs; late figures appear in the next update
 )
 
 // NewGatePages returns the pages of a gate. The caller must call Stop.

@@ -18,7 +18,7 @@ func get(handler http.Handler, path string) *httptest.ResponseRecorder {
 	return response
 }
 
-func TestReadersShareUpdatesUntilTheLast(t *testing.T) {
+func TestBrowsersShareEachUpdateAndTheLastIsMarkedFinal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		made := 0
 		page := NewPage(Result(func() *results.Document {

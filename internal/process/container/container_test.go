@@ -65,7 +65,7 @@ func TestTheWholeProjectIsMounted(t *testing.T) {
 	require.Contains(t, Command(), " -w /src/shop/simtests ")
 }
 
-func TestTheImageHasWhatTheCommandNames(t *testing.T) {
+func TestTheDockerfileMatchesThePrintedCommand(t *testing.T) {
 	_, folder, _ := strings.Cut(buildContext, "#:")
 	image, err := os.ReadFile(filepath.Join("../../..", folder, "Dockerfile"))
 	require.NoError(t, err)

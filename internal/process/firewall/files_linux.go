@@ -84,7 +84,8 @@ func (f *Firewall) checkTargets(c call, what string, targets []target, err error
 	return f.refuse(c, what, file)
 }
 
-// recordChanges records those targets of a call that are in the private copy. Only the command may change them.
+// recordChanges records those targets of a call that are in the run's private copy of the source tree. Only the command
+// may change them.
 func (f *Firewall) recordChanges(c call, targets []target) syscall.Errno {
 	for _, t := range targets {
 		if f.zoneOf(t) != shm.ZoneCopy || t.use == creates && t.exists {

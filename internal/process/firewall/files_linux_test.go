@@ -153,7 +153,8 @@ func statesOf(t *testing.T, top string) map[string]string {
 	return states
 }
 
-// newMonitor returns a monitor with the zones of newFiles.
+// newMonitor returns a monitor with a zone for each folder of newFiles. A zone says whether the command may change the
+// files below a folder. A closed file is one that it may not change.
 func newMonitor(top string) *writes.Monitor {
 	monitor := &writes.Monitor{}
 	for folder, zone := range map[string]shm.Zone{
@@ -226,14 +227,14 @@ func TestChangesOfFilesAreRefusedOrAsWithoutTheFirewall(t *testing.T) {
 	require.InDelta(t, 40, refusals, 25, "both kinds of scripts are drawn")
 }
 
-func TestTheParentOfAClosedFolderIsClosed(t *testing.T) {
+func TestTheParentOfAProtectedFolderCannotBeRenamed(t *testing.T) {
 	top := newFiles(t)
 	_, record := runWriter(t, top, "write,/dev/null,", "rename,../shared,moved")
 	require.Equal(t, top+"/shared", record.Refused)
 	require.DirExists(t, top+"/shared/user")
 }
 
-func TestAHardLinkToAClosedFileFailsAsBetweenFileSystems(t *testing.T) {
+func TestAHardLinkToAProtectedFileFailsWithEXDEV(t *testing.T) {
 	top := newFiles(t)
 	const link = "link,../shared/user/f,new"
 	out, record := runWriter(t, top, link)
@@ -287,7 +288,7 @@ func TestAWriteThroughAMountCountsForItsSource(t *testing.T) {
 	require.Equal(t, before, statesOf(t, top+"/shared/user"))
 }
 
-func TestToolsWorkWithoutTheirDispensableFiles(t *testing.T) {
+func TestToolsWorkAlthoughTheirBookkeepingWritesAreRefused(t *testing.T) {
 	for _, c := range []struct {
 		command, file string
 		want          bool

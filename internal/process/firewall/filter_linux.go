@@ -15,7 +15,7 @@ const (
 	contentCalls                    // the other fileCalls, and bind, which creates the file of a Unix socket
 	mountCalls                      // the calls that mount something
 	dumpableCalls                   // prctl with PR_GET_DUMPABLE or PR_SET_DUMPABLE
-	timerCalls                      // the calls with which a process asks for signals
+	timerCalls                      // the calls that set a timer, which later sends a signal
 )
 
 // filterProgram returns the BPF program that suspends the calls of a scope. It must not suspend a call that package

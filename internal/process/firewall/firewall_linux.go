@@ -49,8 +49,9 @@ var check = sync.OnceValue(func() error {
 	return err
 })
 
-// Watch makes the firewall enforce the zones of a monitor, and report to it. Call it before Start, and again to replace
-// the monitor. If the monitor is nil when Start is called, the command may change any file.
+// Watch makes the firewall enforce the zones of a monitor, which say where the command may change files, and report to
+// the monitor. Call it before Start, and again to replace the monitor. If the monitor is nil when Start is called, the
+// command may change any file.
 func (f *Firewall) Watch(monitor *writes.Monitor) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

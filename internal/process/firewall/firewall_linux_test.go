@@ -197,7 +197,7 @@ func TestNoPathLeadsToARealUnixSocket(t *testing.T) {
 	}, results)
 }
 
-func TestAServedSocketWorksInAnyFolder(t *testing.T) {
+func TestASocketThatTheFirewallServesIsReachedInAnyFolder(t *testing.T) {
 	f := &Firewall{Sockets: map[string]func(*os.File){"served": func(conn *os.File) {
 		fmt.Fprintln(conn, "hello")
 		conn.Close()

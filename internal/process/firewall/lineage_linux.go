@@ -99,7 +99,8 @@ func (c call) isInChild() bool {
 	return c.status("Tgid") != thisProcess().pid
 }
 
-// isLeftOver reports whether the caller descends from an earlier command, which has had the same filter.
+// isLeftOver reports whether the caller descends from an earlier command. Commands reuse seccomp filters, so the calls
+// of such a process reach the firewall of the current command.
 func (f *Firewall) isLeftOver(c call) bool {
 	thread := strconv.Itoa(int(c.pid))
 	if f.natives[thread] {

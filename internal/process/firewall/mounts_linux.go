@@ -54,7 +54,7 @@ func (f *Firewall) recordMount(c call, source operand) syscall.Errno {
 	if f.sources == nil {
 		f.sources = map[identity]string{}
 	}
-	if f.monitor != nil { // The mount may hide part of a private folder, so no later run may reuse it.
+	if f.monitor != nil { // The mount may hide part of the run's copy of the source tree, so no later run may reuse it.
 		f.monitor.LoseTrack()
 	}
 	if c.number == syscall.SYS_MOUNT && c.args[3]&(syscall.MS_BIND|syscall.MS_MOVE) == 0 {

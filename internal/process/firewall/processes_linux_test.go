@@ -125,8 +125,8 @@ func TestADisownedChildIsNotReportedAndItsCommandContinues(t *testing.T) {
 }
 
 // mkdirInterrupted makes a folder, and gets a signal without SA_RESTART while that call waits for the firewall. It
-// keeps the firewall busy by a write to a closed file: the test then writes to descriptor 3, and waits for descriptor
-// 4.
+// keeps the firewall busy by a write to closed, a write-protected file: the test then writes to descriptor 3, and waits
+// for descriptor 4.
 func mkdirInterrupted(folder, closed string) error {
 	const flagsAt, restart, maskSize = 1, 0x10000000, 8
 	runtime.LockOSThread()

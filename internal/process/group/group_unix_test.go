@@ -85,7 +85,7 @@ type write func()
 
 func (w write) Write(text []byte) (int, error) { w(); return len(text), nil }
 
-func TestATestThatSleepsUsesUpItsLimit(t *testing.T) {
+func TestATestThatSleepsTimesOut(t *testing.T) {
 	need.Program(t, "sleep")
 	ended, err := Test{Binary: "sleep", Args: []string{"600"}, Timeout: time.Millisecond}.Run(t.Context())
 	require.Error(t, err)

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-func TestAMountIsNamedOnceAndItsFolderIsRemovedLater(t *testing.T) {
+func TestAMountPointIsReportedOnceAndRemovedAfterUnmounting(t *testing.T) {
 	bind := need.OwnMounts(t)
 	if bind == nil {
 		return

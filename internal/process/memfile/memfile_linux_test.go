@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestASharedValueIsItsFile(t *testing.T) {
+func TestASharedValueAndItsFileShareMemory(t *testing.T) {
 	shared, err := Share[[2]byte]("test")
 	require.NoError(t, err)
 	shared.Value[0] = 1

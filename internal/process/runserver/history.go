@@ -140,7 +140,8 @@ func (p *Pool) Confirm(test Test, key string) {
 type Cost struct {
 	Processes, Served int           // the numbers of runs in new processes and in run servers
 	CPU               time.Duration // the CPU time of the starts of the new processes
-	Obstacle          string        // the obstacle of the start, or else of the excluded test with the most processes
+	// Why the binary cannot be served, or else why its test with the most processes cannot.
+	Obstacle string
 }
 
 // Cost sums up the tests of a binary.

@@ -14,8 +14,8 @@ import (
 
 const (
 	maxIdleBytes = 640 << 20 // the memory of all idle servers together; a single server may exceed it
-	serverBytes  = 20 << 20  // the memory that a server needs beside the heap of its start
-	maxDemands   = 4096      // number of starts whose requests are remembered
+	serverBytes  = 20 << 20  // the memory that a server needs beside the heap that its initialization uses
+	maxDemands   = 4096      // number of startKeys whose requests are remembered
 	maxUnused    = 2000      // a server unused for this many requests ends if another server has its binary
 )
 
@@ -29,7 +29,8 @@ type Pool struct {
 	closed   bool
 }
 
-// startKey is equal for requests that one server can serve.
+// startKey identifies a start: the initialization of a binary's packages and TestMain, which a server does only once.
+// It is equal for requests that one server can serve.
 type startKey struct {
 	binary     string
 	start      string
@@ -69,7 +70,8 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error
 	stopped := s.stopped
 	_, obstructed := errors.AsType[obstacleError](err)
 	switch {
-	case errors.Is(err, errTooLong) && min(r.Timeout, limit) < maxRunTime: // A new process will show the cause.
+	// A run in a new process will show why it takes so long.
+	case errors.Is(err, errTooLong) && min(r.Timeout, limit) < maxRunTime:
 		p.discard(ctx, s, r.Test, func(h *history) { h.long = true })
 	case err != nil && (!obstructed || !s.cleanUp()):
 		p.discard(ctx, s, r.Test, func(h *history) { h.obstacle = cmp.Or(h.obstacle, err.Error()) })

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-func TestStartsThatTakeTurnsDoNotEvictEachOther(t *testing.T) {
+func TestServersRequestedInRotationDoNotEvictEachOther(t *testing.T) {
 	var p Pool
 	p.Observe(Test{}, shm.Results{Started: 1}, 0)
 	started := 0
@@ -47,7 +47,7 @@ func TestAuditsBecomeRareButNeverEnd(t *testing.T) {
 	require.Equal(t, []int{64, 512, 1536, 2560}, audits)
 }
 
-func TestServersOfAbandonedStartsEnd(t *testing.T) {
+func TestALongUnusedServerIsEvictedIfItsBinaryHasAnother(t *testing.T) {
 	var p Pool
 	abandoned, ofOtherBinary := &pooled{key: startKey{start: "rare"}}, &pooled{key: startKey{binary: "b"}}
 	require.Empty(t, p.put(abandoned, Test{}, true))
@@ -74,7 +74,7 @@ func TestManyTestsShareOneServerAndItsAudits(t *testing.T) {
 	require.Equal(t, []int{8, 64, 512, 1536, 2560, 3584}, audits)
 }
 
-func TestOnlyAnObstacleOfTheStartConcernsOtherTests(t *testing.T) {
+func TestOnlyAnUnshareableInitializationExcludesOtherTests(t *testing.T) {
 	var p Pool
 	a, b := Test{Pattern: "A"}, Test{Pattern: "B"}
 	require.False(t, p.history(b).servable(), "no start is known")

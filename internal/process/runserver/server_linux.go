@@ -32,7 +32,7 @@ type server struct {
 	waiting          bool         // the process waits for a request
 	stopped          StoppedError // describes a run that has taken too long
 
-	// The fields below hold the state after the start. Each run begins with that state.
+	// The fields below hold the state just before the first test begins. Each run begins with that state.
 	clockShift time.Duration
 	results    shm.Results
 	counts     recordCounts
@@ -166,7 +166,8 @@ func (s *server) usage(server int) group.Usage {
 	return group.UsageOf(cmp.Or(int(atomic.LoadUint64(&s.memory.Value.Server.Pid)), server))
 }
 
-// cleanUp removes what a run with an obstacle has left, and reports whether the server can make another run.
+// cleanUp removes what is left of a run that has hit an obstacle, something that a server cannot do. It reports whether
+// the server can make another run.
 func (s *server) cleanUp() (ok bool) {
 	// With ObstacleRank, the run ends before its test begins, and so leaves nothing behind.
 	if s.memory.Value.Start.Obstacle != shm.ObstacleRank {

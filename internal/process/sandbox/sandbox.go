@@ -33,7 +33,7 @@ func Check() error {
 // A Sandbox says what a command may reach and change.
 type Sandbox struct {
 	Outside bool            // The command may reach real servers.
-	Writes  *writes.Monitor // may be nil; only the firewall enforces its zones
+	Writes  *writes.Monitor // may be nil; only the firewall enforces its limits on file changes
 	Refused *[]string       // gets the result of firewall.Firewall.Close; may be nil
 	// SharesNetwork leaves out the namespace. Only then does the firewall see which real servers the command looks for.
 	SharesNetwork bool

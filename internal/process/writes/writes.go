@@ -41,7 +41,7 @@ type Monitor struct {
 
 // A Record says what the processes of a run have tried to change. Its paths are absolute, and have slashes.
 type Record struct {
-	Changed      []string // the paths in the private copy
+	Changed      []string // the paths in the run's private copy of the source tree
 	IsIncomplete bool     // other paths of the copy may have changed, too
 
 	IsRefused bool

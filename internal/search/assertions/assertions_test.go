@@ -114,7 +114,7 @@ func TestRunsAreCountedAndWhatNeverHeldIsListed(t *testing.T) {
 }
 
 // This test's own binary links only one of the two assertion libraries.
-func TestALogHasTheWholeLinesOfItsProcess(t *testing.T) {
+func TestALogReturnsOnlyCompleteLines(t *testing.T) {
 	need.Linux(t)
 	assert.Sometimes(false, "in this test")
 	binary, err := os.Executable()

@@ -31,8 +31,8 @@ func (c Count) Demanded() bool { return demanded(c.Kind) }
 // Forbidden reports whether reaching the assertion fails a run.
 func (c Count) Forbidden() bool { return c.Kind == unreachable }
 
-// IsPlaceholder reports whether c has not run, while a count in others has run at the same position. The name of c is
-// then only the source expression that computes the name of that count.
+// IsPlaceholder reports whether c only duplicates a count in others: c has not run, but that count has run at the same
+// source position. This happens if an assertion computes its name, since c is then named after the source expression.
 func (c Count) IsPlaceholder(others []Count) bool {
 	return !c.Ran && c.File != "" && slices.ContainsFunc(others, func(other Count) bool {
 		return other.Ran && other.Kind == c.Kind && other.File == c.File && other.Line == c.Line

@@ -150,7 +150,7 @@ func TestTableListsMissingCoverage(t *testing.T) {
 	require.Contains(t, b.String(), "failures: 3\n")
 }
 
-func TestSummaryHasTheFirstGapsAndTheTotals(t *testing.T) {
+func TestSummaryHasMissingCoverageAndTheTotals(t *testing.T) {
 	var b bytes.Buffer
 	r := mixed()
 	campaign.Summary(&b, r)

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 )
 
-// guidedRun is a line of guided.jsonl. A plan with one seed is the run of that seed. Further seeds replace some of its
-// choices.
+// guidedRun is a line of guided.jsonl, a stored list of runs. Plan has the run's seeds: the first seed determines the
+// run, and each further seed replaces some of its choices.
 type guidedRun struct {
 	Scenario string `json:"scenario"`
 	Plan     []struct {

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Quiet tracks the new features in the runs of each scenario, and ends a scenario that has shown none for a while. It
-// is safe for concurrent use.
+// Quiet tracks the new features in the runs of each scenario, and ends a scenario that is quiet: it has shown no new
+// feature for a while. It is safe for concurrent use.
 type Quiet struct {
 	limit int // a scenario ends after this many runs without a new feature; 0: never
 

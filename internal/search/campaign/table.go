@@ -12,7 +12,7 @@ import (
 )
 
 // Table prints the coverage of each scenario, the rare branches, a table with a line per scenario, missing coverage,
-// the highest value of each watermark, each failure and the totals.
+// the highest value of each watermark (a measured quantity, such as a queue's length), each failure and the totals.
 func Table(out io.Writer, r Result) {
 	var demands []explore.Demands
 	for _, s := range r.Scenarios {

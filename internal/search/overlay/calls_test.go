@@ -42,7 +42,7 @@ func f(n *int32, counters2 other) {
 	require.Nil(t, withPoints([]byte("package a\n\nimport \"sync/atomic\"\n\nvar n atomic.Int32\n")))
 }
 
-func TestNoFormOfAFileHidesItsAtomicFunctions(t *testing.T) {
+func TestAtomicFunctionsAreFoundHoweverAFileIsWritten(t *testing.T) {
 	for text, want := range map[string]string{
 		`import . "sync/atomic"; var f = LoadInt32`:                         "= SeededLoadInt32",
 		`import (a "sync/atomic"; b "sync/atomic"); var f = a.LoadInt32`:    "a.SeededLoadInt32",

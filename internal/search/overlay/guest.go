@@ -10,7 +10,7 @@ type Guest struct {
 	Program  string        // "PostgreSQL"
 	Version  string
 	Protocol string    // "postgres", "mysql" or "redis"; empty if it is not known
-	Traffic  []Segment // if the run was described, by time
+	Traffic  []Segment // sorted by time; only with Run.Describe
 	// Isolation is the default level of PostgreSQL when it starts: "read committed". It is empty if that is not known.
 	Isolation string
 	// Warnings say what the server has used that is not simulated, and what the real machine lacks for it.

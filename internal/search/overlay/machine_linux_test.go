@@ -96,7 +96,7 @@ func TestRunsKnowAndReportTheirFolders(t *testing.T) {
 	}
 }
 
-func TestRunsReportRandomNumbersOfTheirStart(t *testing.T) {
+func TestRunsReportUseOfRandomNumbersDuringInitialization(t *testing.T) {
 	run := buildPackage(t, "./draws")
 	for source, want := range map[string]bool{
 		"nothing": false, "constant": false, "time": true, "v1": true, "v2": true, "crypto": true, "hash": true,

@@ -66,7 +66,7 @@ func TestOneSeedGivesOneRun(t *testing.T) {
 	require.NotEqual(t, first.Hash, other.Hash)
 }
 
-func TestTheTimingOfACollectionDoesNotShow(t *testing.T) {
+func TestGarbageCollectionTimingDoesNotChangeARun(t *testing.T) {
 	run := buildPrograms(t)
 	for _, test := range []string{"TestFinalizersAndCleanups", "TestAddressesAfterCollections"} {
 		run.Test = "^" + test + "$"
@@ -231,7 +231,7 @@ func TestPrograms(t *testing.T) {
 }
 
 // Time passes no faster than it does for a server of another process.
-func TestServersOfOtherProcessesHaveTime(t *testing.T) {
+func TestVirtualTimeWaitsForAServerInAnotherProcess(t *testing.T) {
 	run := buildPrograms(t)
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -20,7 +20,7 @@ func zoneOf(zone shm.Zone, folder string) shm.Zones {
 	return shm.Zones(string(zone) + folder + string(shm.ZoneEnd))
 }
 
-func TestARefusalHasTheStackOfTheTest(t *testing.T) {
+func TestARefusedFileWriteRecordsTheStackOfTheTest(t *testing.T) {
 	run, closed := buildPrograms(t), filepath.Join(t.TempDir(), "closed")
 	run.Env, run.View.Zones = []string{"CLOSED=" + closed}, zoneOf(shm.ZoneClosed, filepath.Dir(closed))
 	for _, test := range []string{"TestWritesClosedFile", "TestChildWritesClosedFile"} {

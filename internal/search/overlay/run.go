@@ -96,7 +96,7 @@ type Run struct {
 	// Operations fills in Result.Operations and Result.Stacks. It needs an empty Module.
 	Operations bool
 
-	Describe bool          // fill in Result.Events, and Taken.Function and Taken.Stack
+	Describe bool          // describe the run for a report: fill in Result.Events, Taken.Function and Taken.Stack
 	Outside  bool          // allow connections to real servers, also from child processes and C code
 	MaxSteps uint64        // how often goroutines may be picked to run before the test fails; 0: no limit
 	MaxSpin  time.Duration // of CPU time without a synchronisation operation; 0: 20 s

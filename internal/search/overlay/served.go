@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 )
 
-// seeds returns shm.Schedule.Seed and LateSeed.
+// seeds returns the seed for the initialization of the binary (shm.Schedule.Seed), and the seed that takes over when
+// the test begins (LateSeed). One of them is 0.
 func (r Run) seeds() (start, late uint64) {
 	if r.Sharing.CommonStart {
 		return 0, r.Seed
@@ -46,7 +47,7 @@ func (r Run) startPattern() string {
 	return r.Test
 }
 
-// shareSelection writes the test that is selected after the start.
+// shareSelection writes the name of the test to the shared memory. The binary selects it after its initialization.
 func (r Run) shareSelection(memory *os.File) error {
 	if r.Sharing.Test == "" {
 		return nil
@@ -110,7 +111,7 @@ func (r Run) serve(ctx context.Context) (result Result, _ error) {
 	return result, err
 }
 
-// observe tells the pool about a new process that has ended.
+// observe notifies the pool of run servers that a run in a new process has ended.
 func (r Run) observe(memory *os.File, process *os.ProcessState) error {
 	pool, test := r.Sharing.Pool, runserver.Test{Binary: r.Binary, Pattern: r.Test}
 	if pool == nil || process == nil {

@@ -111,8 +111,8 @@ func (r groupRuns) final(hasFinding bool) account.Account {
 	return r.account
 }
 
-// accounts implements search.Traits.Accounts. Runs and gaps that belong to no searched group are added to the account
-// of the first group.
+// accounts implements search.Traits.Accounts. Runs and gaps (what no run has checked) that belong to no searched group
+// are added to the account of the first group.
 func (s *suite) accounts(tests []search.Searchable) []account.Account {
 	all := make([]account.Account, len(tests))
 	if len(tests) == 0 {

@@ -75,7 +75,7 @@ func runEnds() map[string]runEnd {
 	}
 }
 
-func TestTheAccountNamesEachEndOfARun(t *testing.T) {
+func TestTheAccountCountsEachWayARunCanEnd(t *testing.T) {
 	for first, a := range runEnds() {
 		for second, b := range runEnds() {
 			for _, decided := range []account.Reason{fails, account.Reason(account.OnlyReused), account.Unconfirmed} {
@@ -134,7 +134,7 @@ func accountsOfRuns(ends []runEnd, isolated bool, decided account.Reason) (want,
 	return want, (&suite{searches: batch{g}}).accounts([]search.Searchable{{}})[0]
 }
 
-func TestARandomRunThatCannotBeRepeatedLeavesADoubt(t *testing.T) {
+func TestAnUnrepeatableRandomFailureIsReportedAsInconclusive(t *testing.T) {
 	g := searchOf("a,a")
 	g.confirmed["known"] = explore.Found{}
 	c := clusterOf(g)
@@ -155,7 +155,7 @@ func TestACrashBetweenTwoRunsIsCounted(t *testing.T) {
 	require.Equal(t, account.OfAside(account.Unconfirmed, 1), g.runs.final(false))
 }
 
-func TestAStandInWithoutComparedCallsIsAGap(t *testing.T) {
+func TestAFakeHostWithoutComparedCallsIsReportedAsNotChecked(t *testing.T) {
 	s := &suite{compared: []string{"a.test", "b.test"}, uncompared: []string{"b.test"}}
 	s.spec.Settings = journey.Settings{Nodes: []string{"a.test", "b.test", "c.test", "d.test"}}
 	s.spec.Settings.Ignore = []string{"d.test"}
@@ -169,7 +169,7 @@ func TestAStandInWithoutComparedCallsIsAGap(t *testing.T) {
 	}, gaps)
 }
 
-func TestCallsUnderFaultsAreAGap(t *testing.T) {
+func TestOutgoingCallsUnderFaultsAreReportedAsNotChecked(t *testing.T) {
 	s := &suite{}
 	s.spec.Settings.Idempotent = []string{"charge"}
 	require.Empty(t, s.comparisonGaps())

@@ -51,8 +51,8 @@ func newGroupSearch(g journey.Group, t run.Test, settings journey.Settings) *gro
 	return s
 }
 
-// isTrusted reports whether the results so far stand. A counter in the service's memory looks random within a reused
-// cluster, so new clusters must confirm each column that has looked random.
+// isTrusted reports whether the results so far are valid. A counter in the service's memory looks random within a
+// reused cluster, so new clusters must confirm each column that has looked random.
 func (g *groupSearch) isTrusted(random []string) bool {
 	return g.isolation == alone || !g.Tainted && isSubset(g.Random, random)
 }
@@ -108,7 +108,7 @@ func batches(searches []*groupSearch, isWanted func(*groupSearch) bool) (all []b
 	return all
 }
 
-// sharers returns the groups at the beginning that may run in one cluster.
+// sharers returns the longest prefix of the batch whose groups may run in one cluster.
 func (b batch) sharers() batch {
 	n := 1
 	for b[0].isolation != alone && n < len(b) && b[n].isolation == shared {

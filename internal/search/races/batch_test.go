@@ -17,7 +17,7 @@ func searchOf(name string, needs ...string) *groupSearch {
 	return newGroupSearch(g, run.Test{}, journey.Settings{Orders: 1})
 }
 
-func TestATaintedGroupGetsMoreIsolationEachTime(t *testing.T) {
+func TestAGroupAffectedByClusterReuseGetsMoreIsolationEachTime(t *testing.T) {
 	ac, bb, ab, aa := searchOf("a,c", "b"), searchOf("b,b"), searchOf("a,b"), searchOf("a,a")
 	first := func() batch { return batches([]*groupSearch{ac, bb, ab, aa}, (*groupSearch).HasMore)[0].sharers() }
 	require.Equal(t, batch{ab, aa, ac}, first())
@@ -49,7 +49,7 @@ func TestANewFindingInASharedClusterTriggersAllRandomRuns(t *testing.T) {
 	require.True(t, (&enumerator{}).ordersOf(g).Suspected)
 }
 
-func TestARandomRunThatMayHaveTimedOutKeepsItsGroupFromCounting(t *testing.T) {
+func TestAGroupIsNotFullySearchedIfARandomRunMayHaveTimedOut(t *testing.T) {
 	g := newGroupSearch(journey.Group{Steps: []string{"a", "a"}}, run.Test{Name: "a,a"}, journey.Settings{})
 	s := &suite{searches: []*groupSearch{g}}
 	g.noteScreened(control.Judgement{Equal: true})

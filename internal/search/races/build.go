@@ -52,7 +52,8 @@ func Validate(settings journey.Settings, with run.With) error {
 	return cmp.Or(settings.Validate(), noVariable, noServers, noProgram, noJourneys, settings.ValidateSteps(journeys))
 }
 
-// Build implements search.Suite. It sends each journey once, and plans its groups.
+// Build implements search.Suite. It sends each journey once, step by step, to observe its effects, and then plans its
+// groups.
 func (s *suite) Build(ctx context.Context, b *search.Build) error {
 	if err := s.buildService(ctx, b); err != nil {
 		return err

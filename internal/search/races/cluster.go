@@ -24,7 +24,7 @@ const (
 type reusedCluster struct {
 	*enumerator
 	members batch
-	current int // the index of the latest member that has begun
+	current int // the index of the latest member (a group of this cluster) that has begun
 	until   time.Time
 	how     journey.Ordering
 	tap     nodes.Tap // decides what the driver runs

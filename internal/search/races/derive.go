@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// prober is the run.Harness that tries candidates for groups.
+// prober is the run.Harness that sends candidates for groups to the service, to learn which of them it accepts.
 type prober struct {
 	*suite
 	candidates []journey.Group
@@ -28,8 +28,9 @@ func (p prober) Start(ctx context.Context, t run.Test, r overlay.Run, o run.Opti
 	return p.start(ctx, t, r, o, journey.Probing)
 }
 
-// withDerived inserts each derived group that the service accepts after the group that sends copies of the same step.
-// Probing takes a start of the service for each step, so it leaves out the groups that the search does not select.
+// withDerived inserts each derived group (a step with a varied copy of it) that the service accepts after the group
+// that sends equal copies of the same step. Probing takes a start of the service for each step, so it leaves out the
+// groups that the search does not select.
 func (s *suite) withDerived(
 	plan journey.Plan, selected journey.Selector, probe func([]journey.Group) []journey.Probe,
 ) []journey.Group {

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// comparisonGaps returns the calls and the values that the runs have not compared.
+// comparisonGaps returns the service's outgoing calls and the stored values that the runs have not compared.
 func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -55,7 +55,7 @@ func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 	return append(gaps, callGaps(called, len(s.spec.Settings.Idempotent) > 0)...)
 }
 
-// callGaps returns what the comparison leaves out at the stand-ins that have had calls.
+// callGaps returns what the comparison leaves out at the stand-ins (fakes of external hosts) that have had calls.
 func callGaps(called []string, hasRetries bool) []journey.Gap {
 	if len(called) == 0 {
 		return nil

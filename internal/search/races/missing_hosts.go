@@ -17,8 +17,8 @@ import (
 // maxMissingHosts bounds each list of missingHosts, because names of hosts may be random.
 const maxMissingHosts = 16
 
-// missingHosts collects the hosts without a stand-in that the service has tried to reach. A service that ignores the
-// error passes, although its calls were not compared.
+// missingHosts collects the external hosts that the service has tried to reach, and that have no stand-in (a fake from
+// --node). A service that ignores the error passes, although its calls were not compared.
 type missingHosts struct {
 	dials    []dial   // to names that a stand-in could have
 	refusals []string // the notes about hosts outside the simulation

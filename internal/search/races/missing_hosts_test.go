@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/journey"
 )
 
-func TestHostsWithoutAStandInAreNamed(t *testing.T) {
+func TestExternalHostsWithoutAFakeAreReported(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("app.py", []byte(`post("http://pay.test/charge")`), 0o600))
 	m := missingHosts{env: []string{"SMTP=mail:80"}}
@@ -28,7 +28,7 @@ func TestHostsWithoutAStandInAreNamed(t *testing.T) {
 	}, named)
 }
 
-func TestAProgramThatTheServiceStartsNeedsNoStandIn(t *testing.T) {
+func TestAProgramThatTheServiceStartsIsNotReportedAsAMissingHost(t *testing.T) {
 	var m missingHosts
 	m.addRefusals([]string{"program /usr/bin/xdg-open"})
 	require.NotContains(t, m.gaps(journey.Settings{})[0].Remedy, "--node")

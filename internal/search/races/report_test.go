@@ -37,7 +37,7 @@ func wrongData(test, places string, statements ...string) explain.Finding {
 	return f
 }
 
-func TestOneCauseIsOneFindingUnlessItIsAccepted(t *testing.T) {
+func TestFindingsWithOneCauseAreMergedUnlessAccepted(t *testing.T) {
 	all := []explain.Finding{
 		wrongData("a,b", "t.v u", "get 1", "set 1", "add"), wrongData("a,a", "t.v", "get 2", "set 2"),
 		wrongData("c,c", "t.v", "x"),
@@ -63,7 +63,7 @@ func TestAnAcceptedFindingCoversTheSameColumnsOfADerivedGroup(t *testing.T) {
 }
 
 // Each of two handlers saves the whole row, and so undoes the other's change.
-func TestTheSameStatementsOfAGroupAreOneCauseForAllColumnsOfATable(t *testing.T) {
+func TestFindingsWithTheSameGroupStatementsAndTableAreMerged(t *testing.T) {
 	all := []explain.Finding{
 		wrongData("a,b", "t.name", "get", "save"), wrongData("a,b", "t.token", "get", "save"),
 		wrongData("a,b", "u.name", "get", "save"), wrongData("a,c", "t.owner", "get", "save"),
@@ -145,7 +145,7 @@ func TestALostUpdateIsNotTheCommonCauseOfServerErrors(t *testing.T) {
 	require.False(t, edit.explains(add))
 }
 
-func TestAnAcceptedFindingCoversOnlyItsColumnsInTheTwin(t *testing.T) {
+func TestAnAcceptedFindingCoversOnlyItsColumnsInTheTwoBrowserGroup(t *testing.T) {
 	in := func(test, column string) explain.Finding {
 		return explain.Finding{Test: test, Key: test + ": wrong data in " + column}
 	}

@@ -41,7 +41,8 @@ func selectorOf(pattern, without string) journey.Selector {
 	}
 }
 
-// add adds the groups of a plan with their twins. The twins come after the other groups, unless twinsFirst is set.
+// add adds the groups of a plan with their twins, which send the second request from a second browser. The twins come
+// after the other groups, unless twinsFirst is set.
 func (r *roll) add(
 	j journey.Journey, plan journey.Plan, selected journey.Selector, works func(journey.Group) bool, twinsFirst bool,
 ) {

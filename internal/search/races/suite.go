@@ -56,12 +56,12 @@ type suite struct {
 	mu          sync.Mutex                 // guards what follows, since runs are concurrent
 	verdicts    map[string]journey.Verdict // what the driver has recorded, by the key of the failure
 	unjudged    map[string]string          // why a random run could not be judged, by the name of its group
-	compared    []string                   // stand-ins with calls that were compared
+	compared    []string                   // stand-ins (fakes of external hosts) with calls that were compared
 	uncompared  []string                   // stand-ins with calls that could not be read
 	random      []string                   // the columns in which serial runs of new clusters have differed
 	missing     missingHosts
 	failedFiles []fs.PathError  // what the programs could not open while the latest journey was sent once
-	recorded    account.Account // the gaps that any cluster has recorded; the engine sees only random runs
+	recorded    account.Account // what any cluster has recorded as not checked; the engine sees only random runs
 }
 
 // New returns the suite for the arguments of windtunnel races.

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
 )
 
-// maxCallBytes bounds what is kept of the calls of one stand-in.
+// maxCallBytes bounds what is kept of the calls to one stand-in, which is the fake of an external host.
 const maxCallBytes = 2 << 20
 
 // callRecorder is a nodes.Tap that keeps what a stand-in or a database receives from its clients.

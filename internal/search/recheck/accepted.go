@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// isAccepted reports whether a failure is an accepted one, and not the one that is looked for. The two may differ only
-// in the values of their messages.
+// isAccepted reports whether the user has accepted a failure, and it is not the failure that is looked for. An accepted
+// failure may differ from the sought failure only in the values of its message.
 func (s *session) isAccepted(f explore.Failure) bool {
 	return slices.ContainsFunc(s.accepted, func(accepted verdict.Stored) bool {
 		return (accepted.MayBe(&f, nil) || accepted.IsExit(&f)) &&

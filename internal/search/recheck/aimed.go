@@ -22,8 +22,8 @@ type Aimed struct {
 const similarBeforeAimed = 10
 
 // aim chooses the scope of the aimed runs: delays at the recorded lines, or anywhere in their functions. Among the
-// scopes whose code still exists, it takes the scope that needs the fewest runs to meet a standard, and in a tie the
-// wider one. If no scope fits, aimed has no known rate.
+// scopes whose code still exists, it takes the scope that needs the fewest runs to reach the confidence of standard,
+// and in a tie the wider one. If no scope fits, aimed has no known rate.
 func (s *session) aim(standard Standard) (best provoke.Planner, aimed Aimed) {
 	test, isTest := s.subject.(goTest)
 	stored := settings.Read(s.File.Config).Provocation

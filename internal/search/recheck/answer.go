@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Answer is what some runs have seen.
+// Answer is what some runs say to a Question: whether the code still has a recorded failure.
 type Answer struct {
 	Found    *explore.Failure // Found is the failure with its present key and message, or nil.
 	Times    int              // Times is the number of new runs with that failure.
@@ -25,7 +25,7 @@ type Answer struct {
 
 	// path is the failure file of a new run, in the scratch folder. A run with the failure Found is preferred.
 	path string
-	// leaks has a gap for each place at which the test leaves goroutines behind without failing.
+	// leaks has an account.Gap for each place at which the test leaves goroutines behind without failing.
 	leaks account.Account
 	// enumerated is the number of passes that are orders of a group. Only random runs add to the confidence.
 	enumerated int

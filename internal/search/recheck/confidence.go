@@ -21,9 +21,9 @@ type Standard struct {
 
 // runsToExclude returns after how many clean runs a bug that is as frequent as before is ruled out.
 //
-// The measured rate is itself uncertain, so this compares two samples. If the rate is unchanged, each of the k failures
-// falls into the n earlier runs, and not into the N new runs, with the probability n/(n+N). The probability that all k
-// failures do so is (n/(n+N))^k, which must be below 1 minus the confidence.
+// The measured rate, k failures in n runs, is itself uncertain, so this compares two samples. If the rate is unchanged,
+// each of the k failures falls into the n earlier runs, and not into the N new runs, with the probability n/(n+N). The
+// probability that all k failures do so is (n/(n+N))^k, which must be below 1 minus the confidence.
 func (s Standard) runsToExclude(before settings.Rate) float64 {
 	risk := 1 - s.Confidence/100
 	return float64(before.Runs) * (math.Pow(risk, -1/float64(before.Failed)) - 1)

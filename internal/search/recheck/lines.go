@@ -65,7 +65,8 @@ func (t *tracker) isCheck(l settings.Line) bool {
 	return l.Role == settings.Failing && (t.invariant || !t.fault && gotest.IsTestFile(l.File))
 }
 
-// locate finds the lines in the module in a folder, and returns the lines that need a probe.
+// locate finds the lines in the module in a folder. It returns the lines that need a probe, which is inserted code that
+// records whether a run reaches its line.
 func (t *tracker) locate(module string) (watched []probe.Line) {
 	t.module = module
 	if t.replacement.File != "" {
@@ -123,7 +124,7 @@ func (t *tracker) isAvoided(i int, reached []bool) bool {
 	return ok && !reached[i] && reached[entry]
 }
 
-// avoidedBranches returns a gap for each line that isAvoided.
+// avoidedBranches returns an account.Gap, a note that something was not checked, for each line that isAvoided.
 func (t *tracker) avoidedBranches(reached []bool) (a account.Account) {
 	for i, m := range t.found {
 		if t.isAvoided(i, reached) {

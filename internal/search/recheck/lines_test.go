@@ -32,7 +32,7 @@ func TestANamedLineReplacesARemovedCheck(t *testing.T) {
 	require.Equal(t, "a_test.go:5", lines.moved("a_test.go:9"))
 }
 
-func TestOnlyTheLineOfACheckMustRemain(t *testing.T) {
+func TestAFixMayRemoveARacingLineButNotAFailingCheck(t *testing.T) {
 	module := t.TempDir()
 	const source = "package a\n\nfunc TestA() {}\n\nfunc TestB() {\n\tcount(\"a\")\n}\n"
 	require.NoError(t, os.WriteFile(filepath.Join(module, "a_test.go"), []byte(source), 0o600))
@@ -46,7 +46,7 @@ func TestOnlyTheLineOfACheckMustRemain(t *testing.T) {
 	}
 }
 
-func TestOnlyAnEditOfTheTestFilesIsAGap(t *testing.T) {
+func TestOnlyAnEditOfTheTestFilesIsReportedAsNotChecked(t *testing.T) {
 	lines := tracker{module: t.TempDir()}
 	write := func(name, text string) {
 		require.NoError(t, os.WriteFile(filepath.Join(lines.module, name), []byte(text), 0o600))
@@ -89,7 +89,7 @@ func TestAMissingSubtestIsNoFix(t *testing.T) {
 	require.False(t, missing.Without(Caveats{}).None())
 }
 
-func TestAVerdictNamesLeftGoroutines(t *testing.T) {
+func TestAVerdictNamesLeakedGoroutines(t *testing.T) {
 	a := answerOf(search.Result{Tests: []search.Searchable{{Left: []string{"f at a.go:1"}}}}, nil, nil)
 	require.Contains(t, observed{search: a}.result().String(), "left behind in f at a.go:1")
 }
@@ -112,7 +112,7 @@ func TestARacingLineThatTheProductNoLongerCallsNeedsNoRun(t *testing.T) {
 	}
 }
 
-func TestABranchThatAFixAvoidsIsOnlyAGap(t *testing.T) {
+func TestABranchThatAFixAvoidsIsReportedButIsNoCaveat(t *testing.T) {
 	module := t.TempDir()
 	const source = "package a\n\nfunc Get() {\n\tif lost {\n\t\tif x := f(); x {\n\t\t}\n\t}\n}\n"
 	require.NoError(t, os.WriteFile(filepath.Join(module, "a.go"), []byte(source), 0o600))

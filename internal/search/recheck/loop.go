@@ -29,8 +29,8 @@ type looped struct {
 	marks
 	session *session
 	record  loop.Record
-	// watched is test with probes at the lines of the failure. The probes take a lock, which could hide a race, so the
-	// failures of watched count, but its passes do not.
+	// watched is test with probes, which record that a process reaches the lines of the failure. The probes take a
+	// lock, which could hide a race, so the failures of watched count, but its passes do not.
 	test, watched loop.Test
 }
 

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/probe"
 )
 
-// marks notes which lines the processes of an ordinary binary reach. The probe of each line creates a folder.
+// marks notes which lines the processes of an ordinary binary reach. A probe, which is code inserted at each of these
+// lines, creates a folder when it runs.
 type marks struct {
 	scratch string
 	placed  []bool // whether each watched line has a probe

@@ -56,7 +56,7 @@ type subject interface {
 	close()
 }
 
-// round is one search of a subject.
+// round holds the settings for one search of a subject.
 type round struct {
 	seed       uint64
 	runs       int

@@ -17,7 +17,7 @@ import (
 const raceRuns = 50
 
 // searchDataRaces gives a fix a short search with the race detector, because ordinary runs cannot delay a goroutine
-// between two accesses of a plain variable. If the detector cannot run, the account of the answer has a gap.
+// between two accesses of a plain variable. If the detector cannot run, the answer lists data races as not checked.
 func (v *Verification) searchDataRaces(ctx context.Context, s *session) (a Answer) {
 	const what = "data races"
 	test, isTest := s.subject.(goTest)

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestAFailureIsRecognizedAfterOneChange(t *testing.T) {
+func TestAFailureIsRecognizedIfOnlyItsFileLineOrMessageChanges(t *testing.T) {
 	type f = explore.Failure
 	loaded := f{Key: "a_test.go:7", Message: "loaded 2 times"}
 	for _, c := range []struct {

@@ -75,7 +75,7 @@ func TestOnlyEnoughCleanRunsWithoutCaveatsShowAFix(t *testing.T) {
 	}
 }
 
-func TestUnfinishedLongDelaysShowNoFix(t *testing.T) {
+func TestAFixIsNotConfirmedUntilTheRunsWithLongDelaysFinish(t *testing.T) {
 	o := observed{Standard: usual, before: settings.Rate{Failed: 10, Runs: 100}, search: passing(585)}
 	o.long.Incomplete = true
 	require.Regexp(t, `^cannot tell\n.* long delays .*\n.* --for`, o.result().String())
@@ -84,7 +84,7 @@ func TestUnfinishedLongDelaysShowNoFix(t *testing.T) {
 	require.Regexp(t, `^cannot tell\n.* the deadlock returns`, hanging.result().String())
 }
 
-func TestAimedRunsReplaceMostFreshOnes(t *testing.T) {
+func TestAimedRunsReplaceMostOrdinaryRuns(t *testing.T) {
 	rare, frequent := settings.Rate{Failed: 1, Runs: 100}, settings.Rate{Failed: 10, Runs: 20}
 	const aimed, fresh = 117, 300
 	for _, c := range []struct {
@@ -125,7 +125,7 @@ func passes(runs int) account.Account { return account.Account{Started: runs, Pa
 
 func passing(runs int) Answer { return Answer{Account: passes(runs)} }
 
-func TestPassesNeverOutweighRunsThatEndOtherwise(t *testing.T) {
+func TestPassingRunsNeverHideFailedOrInconclusiveRuns(t *testing.T) {
 	ofProcess := func(e loop.Ended) Answer {
 		return answerOfProcess("TestA", e, func(loop.Ended) bool { return false })
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 )
 
-func TestOrdersVerifyAFixOnlyIfTheyAreAllAndNoRandomRunHasFailed(t *testing.T) {
+func TestOrdersVerifyAFixOnlyIfAllWereRunAndNoRandomRunHasFailed(t *testing.T) {
 	for orders, want := range map[search.Orders]int{
 		{Count: 6, All: true}: 6, {Count: 6}: 0, {Count: 6, All: true, Suspected: true}: 0,
 	} {

@@ -29,7 +29,7 @@ func TestA(t *testing.T) {
 }
 `
 
-func TestAWaitIsOldOnlyIfTheFixHasLeftItAlone(t *testing.T) {
+func TestAWaitCountsAsUnchangedOnlyIfTheFixHasNotEditedIt(t *testing.T) {
 	module := t.TempDir()
 	p, path := gotest.Package{Module: module, Folder: module}, filepath.Join(module, "a_test.go")
 	write := func(text string) { require.NoError(t, os.WriteFile(path, []byte(text), 0o600)) }
@@ -64,7 +64,7 @@ func TestAWaitIsOldOnlyIfTheFixHasLeftItAlone(t *testing.T) {
 	require.Equal(t, unknown, s.changeOf([]narrative.Timeout{ofProduct}))
 }
 
-func TestAWaitThatTheRecordedFailureHasOutlastedCounts(t *testing.T) {
+func TestATimeoutExcusesAFailureOnlyIfTheRecordedDelaysWereShorter(t *testing.T) {
 	timeouts := []narrative.Timeout{{Stack: []overlay.Frame{{File: "a_test.go"}}, Delayed: time.Millisecond}}
 	outlasts := func(timeouts []narrative.Timeout, recorded time.Duration) bool {
 		_, ok := outlastedWait(timeouts, recorded)
@@ -77,7 +77,7 @@ func TestAWaitThatTheRecordedFailureHasOutlastedCounts(t *testing.T) {
 	require.False(t, outlasts(ofProduct, 0))
 }
 
-func TestRunsThatOutlastAnOldWaitDoNotRaiseTheRate(t *testing.T) {
+func TestRunsDelayedPastAnUnchangedTimeoutDoNotRaiseTheFailureRate(t *testing.T) {
 	before := settings.Rate{Failed: 30, Runs: 100}
 	require.Equal(t, before, discounted(before, 0, 200))
 	require.Equal(t, settings.Rate{Failed: 5, Runs: 100}, discounted(before, 50, 150))

@@ -115,7 +115,7 @@ func TestAWeakenedHelperOfAnotherPackageIsNoFix(t *testing.T) {
 	}
 }
 
-func TestTheEnvironmentOfATestIsAGap(t *testing.T) {
+func TestAnEnvironmentVariableThatATestReadsIsReportedAsNotChecked(t *testing.T) {
 	lines := tracker{module: t.TempDir()}
 	const source = `package a; func TestA() { if os.Getenv("STRESS") != "" { stress() } }`
 	require.NoError(t, os.WriteFile(filepath.Join(lines.module, "a_test.go"), []byte(source), 0o600))

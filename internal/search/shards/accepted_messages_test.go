@@ -15,7 +15,7 @@ func TestAMergeCountsTheMessagesOfAnAcceptedFailureByShard(t *testing.T) {
 	require.Regexp(t, `5 runs: 1 sales\n.* 2 runs: 3 sales\n`, m.Findings[0].Report)
 }
 
-func TestAVariantContinuesTheShorterOneOfAnEarlierVersion(t *testing.T) {
+func TestAFindingKeepsItsIDWhenAnUpgradeExtendsItsVariantHash(t *testing.T) {
 	cause := func(variant string) Cause { return Cause{Key: "a_test.go:7", Variant: variant} }
 	now := []candidate{{Failure: Failure{Cause: cause("1111aaaa")}}, {Failure: Failure{Cause: cause("2222aaaa")}}}
 	ids := earlierIDs(now, []Finding{{ID: "old", Failure: Failure{Cause: cause("2222")}}})

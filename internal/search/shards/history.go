@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// maxNights is the number of merges that a record remembers.
+// maxNights is the number of merges that a record remembers. Each merge counts as one night of a nightly search.
 const maxNights = 366
 
 // History says when a finding was seen. Records before revision 2 have no dates, so their sightings are missing.

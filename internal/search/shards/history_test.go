@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-func TestTheRatesOfNightsAddUpWhileTheyAgree(t *testing.T) {
+func TestNightlyFailureRatesArePooledWhileTheyAgree(t *testing.T) {
 	const runs = 48000 // of both shards in a night
 	out, last, bug := t.TempDir(), &Merged{}, sampleBugs[3]
 	for _, c := range []struct{ night, failedInShard, failed, nights int }{

@@ -62,8 +62,9 @@ type Finding struct {
 	Reason string `json:"reason,omitempty"` // why the finding's package or the merged folder accepts it
 	// WhyStale says why a Stale finding cannot be replayed.
 	WhyStale string `json:"why_stale,omitempty"`
-	// Since is the ID of the Call that has first found the bug, or has shown that it is gone. The finding is listed as
-	// new, or as gone, in each merge that includes this Call, so repeating a merge gives the same statuses.
+	// Since is the ID of the Call (one execution of a shard) that has first found the bug, or has shown that it is
+	// gone. The finding is listed as new, or as gone, in each merge that includes this Call, so repeating a merge gives
+	// the same statuses.
 	Since string `json:"since"`
 	// Failure is the simplest of the finding's failures. Its Runs is the sum over all of them.
 	Failure

@@ -27,7 +27,7 @@ func pageText(t *testing.T, folder string) string {
 	return string(text)
 }
 
-func TestSevenNightsAreOnThePage(t *testing.T) {
+func TestTheReportShowsSevenNightlyMerges(t *testing.T) {
 	t.Chdir(t.TempDir())
 	merged, folders := sevenNights(t, "merged")
 	p, text := merged.page(), pageText(t, "merged")
@@ -135,7 +135,7 @@ func TestAPropertyHoldsOnlyWithEvidence(t *testing.T) {
 	}, got)
 }
 
-func TestASingleSearchHasAPageWithItsOwnNights(t *testing.T) {
+func TestAnUnshardedSearchHasAReportWithItsOwnHistory(t *testing.T) {
 	folder := t.TempDir()
 	search := func(base uint64, run func(r *Recorder)) Merged {
 		r, err := Begin(folder, Search{Command: "test", Base: base}, Shard{})
@@ -300,7 +300,7 @@ func TestRecordsOfRevision8NeedASearchedGroup(t *testing.T) {
 }
 
 // The sample has the record of a search in which one group has had only orders, and another was not sent.
-func TestOrdersOfRevision9AreNoRunsButCountAsASearch(t *testing.T) {
+func TestRecordsOfRevision9CountOrdersAsSearchedButNotAsRuns(t *testing.T) {
 	sample := filepath.Join(cmp.Or(need.Record(), "testdata"), "revision9")
 	if need.Record() != "" {
 		call := Call{ID: "1", Search: Search{Command: "races"}, Done: true}

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestEachEntryOfATestIsInOneShard(t *testing.T) {
+func TestEachCorpusEntryOfATestIsInOneShard(t *testing.T) {
 	tests, entries := []string{"a", "b", "c"}, []int{1, 2, 3, 4, 5}
 	for count := 1; count < 20; count++ {
 		got := map[string][]int{}

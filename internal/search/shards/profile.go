@@ -42,7 +42,7 @@ func (m *Merged) mergeProfiles(folders []string) error {
 	return errors.Join(failed, outfile.Write(filepath.Join(m.folder, summedProfileFile), p.encode()))
 }
 
-// setCode sets the code coverage of the merge, and of its night.
+// setCode sets the code coverage of the merge, and of its entry in Merged.Nights.
 func (m *Merged) setCode(packages []triage.Package) {
 	var all triage.Fraction
 	for _, p := range packages {

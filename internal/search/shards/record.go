@@ -63,9 +63,10 @@ type Call struct {
 	Started         time.Time `json:"started,omitzero"`
 	triage.Revision           // of the code that it has searched
 	CPUSeconds      float64   `json:"cpu_seconds,omitempty"` // with builds, and with the processes of its runs
-	// LateFeatures counts the features that were new to a test after its first triage.EarlyRuns runs.
+	// LateFeatures counts the coverage features that were new to a test after its first triage.EarlyRuns runs.
 	LateFeatures *int `json:"late_features,omitempty"`
-	// OnlySkips reports that the call has searched a change, and that all of its tests have skipped themselves.
+	// OnlySkips reports that the call has searched only the tests that a code change affects, and that all of these
+	// have skipped themselves.
 	OnlySkips bool `json:"only_skips,omitempty"`
 	// NoGroupSearched reports that no run of a call of windtunnel races could have shown a race, even if some passed.
 	NoGroupSearched bool `json:"no_group_searched,omitempty"`

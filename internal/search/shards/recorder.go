@@ -31,7 +31,7 @@ type Recorder struct {
 	saving  sync.WaitGroup
 	writing sync.Mutex // keeps an earlier record from replacing a later record
 
-	cpuBefore time.Duration // what this process had used when the call began
+	cpuBefore time.Duration // the CPU time that this process had used when this execution of the shard began
 
 	mu              sync.Mutex // guards what follows
 	record          Record
@@ -39,8 +39,8 @@ type Recorder struct {
 	finalAssertions bool
 }
 
-// Begin replaces the record of a folder by the record of a new call. The old record's counts are added to Earlier,
-// unless the new call repeats the same search and shard. Call Finish at the end.
+// Begin replaces the record of a folder by the record of a new Call, which is one execution of the shard. The old
+// record's counts are added to Earlier, unless the new call repeats the same search and shard. Call Finish at the end.
 func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
 	if err := checkPage(folder); err != nil {
 		return nil, err
@@ -177,7 +177,7 @@ func (r *Recorder) SetNoGroupSearched() {
 	r.update(func(record *Record) { record.NoGroupSearched = true })
 }
 
-// SetNovelty records when the runs had new features.
+// SetNovelty sets Call.LateFeatures, from the runs in which the search has found new coverage features.
 func (r *Recorder) SetNovelty(novelty planner.Novelty) {
 	late := 0
 	for _, features := range novelty.New[min(bits.Len(triage.EarlyRuns), len(novelty.New)):] {

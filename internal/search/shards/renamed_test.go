@@ -51,7 +51,7 @@ func TestAFindingKeepsItsStatusWhenAnUpgradeChangesItsKey(t *testing.T) {
 	}
 }
 
-func TestAMergeWithoutRunsPassesOnlyIfAllTestsOfAChangeSkip(t *testing.T) {
+func TestAMergeWithoutRunsPassesOnlyIfAllAffectedTestsSkip(t *testing.T) {
 	m := Merged{Calls: []Call{{OnlySkips: true}, {}}}
 	m.Tally.addCounts("a.TestA", Counts{NotSearched: "skipped: no database"})
 	require.Equal(t, exitcode.NotStarted, m.ExitCode())

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestAShardIsIOfN(t *testing.T) {
+func TestAShardIsWrittenAsIndexSlashCount(t *testing.T) {
 	var s Shard
 	require.Equal(t, "1/1", s.String())
 	require.NoError(t, s.UnmarshalText([]byte("20/20")))
@@ -95,7 +95,7 @@ func TestAFindingFollowsItsFileWhenLinesMove(t *testing.T) {
 	require.Equal(t, "b.json", groups["b"][0].File)
 }
 
-func TestCountsAddUpOverCallsButARepeatedCallCountsOnce(t *testing.T) {
+func TestCountsAddUpOverSearchesButARepeatedSearchCountsOnce(t *testing.T) {
 	folder := t.TempDir()
 	call := func(base uint64) Tally {
 		r, err := Begin(folder, Search{Command: "test", Base: base}, Shard{})

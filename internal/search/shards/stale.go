@@ -11,8 +11,8 @@ import (
 // ended reports whether a finding with this status is listed for the last time.
 func (s Status) ended() bool { return s == Gone || s == Stale }
 
-// staleIn returns the ID of a shard's call that could not replay a finding as recorded, and the reason. Both are empty
-// if there is no such call.
+// staleIn returns the ID of a Call (one execution of a shard) that could not replay a finding as recorded, and the
+// reason. Both are empty if there is no such call.
 func staleIn(shards []shard, f Finding) (call, why string) {
 	for _, s := range shards {
 		if slices.Contains(s.Removed, f.Scenario) {

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Tally is what runs have covered. Tallies add up over shards and over calls. A goal that no run has reached is listed
-// with the count 0.
+// Tally is what runs have covered. Tallies are summed over shards, and over successive searches in a folder. A goal,
+// such as a coverage state, that no run has reached is listed with the count 0.
 type Tally struct {
 	Scenarios  map[string]Counts  `json:"scenarios,omitempty"`  // by scenario or test
 	Rare       map[string]uint64  `json:"rare,omitempty"`       // runs that took each rare branch

@@ -60,7 +60,7 @@ func (r Revision) String() string {
 // Short returns the first digits of the commit.
 func (r Revision) Short() string { return r.Commit[:min(len(r.Commit), 8)] }
 
-// CPU returns the CPU time of the night.
+// CPU returns the CPU time of the night, which is one merge or search.
 func (n Night) CPU() string {
 	switch s := n.CPUSeconds; {
 	case s == 0:

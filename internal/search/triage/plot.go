@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// maxPlotted is the number of nights that a plot shows at most.
+// maxPlotted is the most nights that a plot shows. A night is one merge or search.
 const maxPlotted = 60
 
 // plot shows some series over the nights. Its coordinates are percentages of its width and height.
@@ -39,7 +39,7 @@ type column struct {
 	Incomplete bool
 }
 
-// Plots returns the plots of findings, coverage and novelty.
+// Plots returns the plots of findings, of coverage, and of newly found coverage.
 func (p Page) Plots() []plot {
 	nights := p.Nights[max(0, len(p.Nights)-maxPlotted):]
 	count := func(name, class string, of func(Night) int) series {

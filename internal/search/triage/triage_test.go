@@ -38,7 +38,7 @@ func TestAStaleFindingIsNoPass(t *testing.T) {
 	require.Equal(t, "Not fully checked", Page{Nights: []Night{{Runs: 1, Stale: 1}}}.Verdict().Word)
 }
 
-func TestDiagramsShareTheirPartsUntilThereIsNoRoom(t *testing.T) {
+func TestDiagramsAreDeduplicatedAndOmittedBeyondTheSizeLimit(t *testing.T) {
 	var findings []Finding
 	page := func(id string) string { return "<script>" + id + "</script><script>shared</script>" }
 	for _, id := range []string{"a", "b"} {

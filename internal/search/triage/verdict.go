@@ -12,7 +12,8 @@ type Verdict struct {
 	Reasons string
 }
 
-// Verdict judges the night. It is "Passed" only if all shards have finished and have reached everything.
+// Verdict judges the latest merge or search. It is "Passed" only if all shards have finished, and their runs have
+// reached every coverage goal.
 func (p Page) Verdict() Verdict {
 	night := p.Tonight()
 	var reasons []string

@@ -17,8 +17,8 @@ import (
 // about a second.
 const maxDependencies = 12
 
-// suspectsInDependencies returns the suspects in packages that are called by the functions leading to the event, and in
-// packages that these call.
+// suspectsInDependencies returns the suspects (uses of something that simvet bans) in the packages that are called on
+// the way to the first event at which two runs differ, and in the packages that these call.
 func suspectsInDependencies(sources []*source, stack []check.Place) []suspect {
 	var found []suspect
 	known := map[string]bool{}

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// suspect is a use of something that simvet bans, and its distance from the event.
+// suspect is a use of something that simvet bans, and its distance from "the event": the first event at which two runs
+// of one seed differ.
 type suspect struct {
 	cause   vet.Cause
 	place   string // file:line
@@ -27,7 +28,8 @@ type suspect struct {
 	lines   int  // distance from the line on the stack; negative if the suspect follows that line
 }
 
-// findSuspects returns the suspects, nearest first. It includes only those that the pattern of the runs allows.
+// findSuspects returns the suspects, nearest first. It leaves out the suspects that cannot explain which of the runs
+// agree and which differ.
 func (c Case) findSuspects(r *repeated, stack []check.Place) []suspect {
 	var near []suspect
 	var sources []*source

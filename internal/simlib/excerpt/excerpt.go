@@ -13,9 +13,9 @@ import (
 const maxConcurrent = 6
 
 // Concurrent returns the operations of a non-linearizable part of a history that overlap the wrong response's
-// operation, and are not in the contradiction. The proof does not need them, but the bug often does. The longest
-// overlap comes first, because a stalled or retried operation is the likeliest cause. omitted is the number of
-// operations beyond the limit.
+// operation, and are not in the contradiction, the minimal set of operations that proves the response wrong. The proof
+// does not need them, but the bug often does. The longest overlap comes first, because a stalled or retried operation
+// is the likeliest cause. omitted is the number of operations beyond the limit.
 func Concurrent(history []trace.Operation, part linear.Part) (indexes []int, omitted int) {
 	wrong := history[part.Broken.Operation]
 	overlap := func(i int) int64 {

@@ -23,8 +23,8 @@ type Failure struct {
 	Path  string // of the file; empty until it is written
 }
 
-// Write replaces the file at Path or, if that is empty, writes a new one to a folder. The story then has the command
-// that replay returns for the path.
+// Write replaces the file at Path or, if that is empty, writes a new file to a folder. The failure's report (Story)
+// then shows the command that replay returns for the path.
 func (f *Failure) Write(folder string, replay func(path string) string) error {
 	text, err := f.File.Encode()
 	if f.Path == "" {

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestNewFilesReplaceNothing(t *testing.T) {
+func TestANewFailureFileDoesNotOverwriteAnotherFile(t *testing.T) {
 	folder := t.TempDir()
 	path, ignore := filepath.Join(folder, "a.json"), filepath.Join(folder, ".gitignore")
 	require.NoError(t, os.WriteFile(path, []byte("own"), 0o600))

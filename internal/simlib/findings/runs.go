@@ -24,7 +24,7 @@ func AccountOf(r explore.Report) account.Account {
 	return a
 }
 
-// GapsOf returns what a run has not checked.
+// GapsOf returns the gaps of a run: what it has not checked.
 func GapsOf(o explore.Outcome) []account.Gap {
 	var a account.Account
 	for _, what := range o.Panics {

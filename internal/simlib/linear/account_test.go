@@ -95,7 +95,7 @@ func TestStaleReadIsReportedWithWhatItContradicts(t *testing.T) {
 	assert.Equal(t, "get a by client 1 returned 1; 2 would have been correct", part.Broken.Describe(j))
 }
 
-func TestNewValueAndThenTheOldOne(t *testing.T) {
+func TestReadingTheOldValueAfterTheNewValueIsAContradiction(t *testing.T) {
 	j := judged(model.Register(""), func(h *check.History) {
 		h.Call(0, model.Write[string]{Value: "new"}) // never answered
 		h.Call(2, model.Read{}).Return("")
@@ -130,7 +130,8 @@ func TestARefusedOperationThatTookEffectIsNamed(t *testing.T) {
 	assert.Empty(t, account.Parts)
 }
 
-// The write of 1 can be removed only after the read of 1.
+// Minimizing a contradiction also removes an operation that becomes unnecessary only after another operation is gone:
+// the write of 1 can be removed only after the read of 1.
 func TestWhatCanBeSparedOnlyAfterAnotherIs(t *testing.T) {
 	j := judged(model.Register(0), func(h *check.History) {
 		other := h.Call(0, model.Read{})

@@ -84,7 +84,8 @@ func (c subhistory) last() operation {
 
 func (c subhistory) isSubject(op operation) bool { return op.index == c.subject }
 
-// hasOrder reports whether there is an order. It returns false if the maximum number of trials is reached.
+// hasOrder reports whether some sequential order of the operations explains their responses. It returns false if the
+// limit on trials (calls of the model's Step) is reached.
 func (c subhistory) hasOrder() bool {
 	if c.sorter == nil {
 		return c.search(c.operations).whole && c.left >= 0

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// The budget of Decide, in steps of the model.
+// The budget of Decide, in trials: calls of the model's Step.
 const (
 	decideTrials       = 1 << 22
 	trialsPerOperation = 64 // more for a long history

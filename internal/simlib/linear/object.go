@@ -112,7 +112,8 @@ func newSorter(m porcupine.Model) *sorter {
 // isComparable is false for a value that cannot be the key of a map, such as a slice in a Register[any].
 func isComparable(value any) bool { return value == nil || reflect.ValueOf(value).Comparable() }
 
-// decide is like sort, for a history that may have any operations, and whose ends all count.
+// decide is like sort, but accepts any operations, and returns explore.Undecided if sorting cannot judge them. That
+// includes an order which sort has found while ignoring the end of a dequeue without a response.
 func (s *sorter) decide(operations []operation) ([]*operation, explore.Judgement) {
 	isRelaxed := false
 	for _, op := range operations {

@@ -18,7 +18,8 @@ const (
 	maxNearby = 12
 )
 
-// explain is the account of a part by sorting. ok is false if the part needs a search, or if s is nil.
+// explain finds the order or the contradiction of a part by sorting. ok is false if the part needs a search, or if s is
+// nil.
 func (s *sorter) explain(operations []operation) (part Part, ok bool) {
 	if s == nil {
 		return part, false
@@ -86,7 +87,8 @@ func (s *sorter) firstUnexplained(operations []operation) *operation {
 }
 
 // nearbyValues returns candidates for the response of a read at the end of an order: the last values of a register, or
-// the values around the head of a queue that nobody has received; and the blank value.
+// the values around the head of a queue that nobody has received; and the blank value, which a read returns before the
+// first write.
 func (s *sorter) nearbyValues(order []*operation) []any {
 	var written []any
 	received := map[any]bool{}
@@ -146,8 +148,8 @@ func (c subhistory) dropValues() subhistory {
 	return c
 }
 
-// keptInQueue returns a filter for the subject and, in a queue, the other operations with its value. Without them, a
-// value that was dequeued twice would look like one that was never enqueued.
+// keptInQueue returns a filter for the operation whose response is unexplained and, in a queue, the other operations
+// with its value. Without them, a value that was dequeued twice would look like one that was never enqueued.
 func (c subhistory) keptInQueue() func(operation) bool {
 	valueOf := func(op operation) any { return c.sorter.Access(op.input, op.output).Value }
 	value := valueOf(c.last())

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// model is a porcupine.Model that limits the number of its steps.
+// model is a porcupine.Model with a limited budget of trials. A trial is one call of the model's Step.
 type model struct {
 	porcupine.Model
 	left     int     // trials left

@@ -21,5 +21,6 @@ type Catch struct{ Key, Message, Stack string }
 // Advice ends each report of a native goroutine or timer.
 const Advice = "\nfor code that cannot change, use package sim/cluster; if it does no harm, set sim.Config.AllowNative"
 
-// Probed is the run that is being probed. It is nil except in the process of a probe, which makes one run at a time.
+// Probed is the run that package probe is checking for uses of Go's own goroutines and timers. It is nil except in the
+// process of a probe, which makes one run at a time.
 var Probed *Bubble

@@ -18,7 +18,8 @@ const (
 	controls = 4      // further runs of each kind, before a difference counts
 )
 
-// comparison runs the seeds of a scenario under both clocks.
+// comparison runs each seed of a scenario twice in a synctest bubble: with the bubble's clock standing still, and with
+// that clock following the virtual time.
 type comparison struct {
 	name string
 	body func(*check.Run)

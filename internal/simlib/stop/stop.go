@@ -77,7 +77,8 @@ func (s *stopper) look(w *sim.World) {
 	w.Fail("stopped", "the run was to end here")
 }
 
-// Matches reports whether an event contains a text: with its lane, its node, or its lane and kind before it.
+// Matches reports whether an event contains a text. The text may begin with the event's lane (its node and task, such
+// as "g1/push"), with its node, or with its lane and kind.
 func Matches(e *trace.Event, text string) bool {
 	node, _, _ := strings.Cut(e.Lane, "/")
 	for _, line := range [...]string{

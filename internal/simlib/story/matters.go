@@ -16,7 +16,7 @@ import (
 // maxChoices is the maximum number of lines for choices.
 const maxChoices = 20
 
-// matters writes the remaining choices of a reduced run, in the order in which they took effect.
+// matters writes the remaining choices of a reduced (shrunk) run, in the order in which they took effect.
 func (s Story) matters(b *strings.Builder) {
 	described := s.decisive()
 	fmt.Fprintf(b, "%s\n", s.Matters())

@@ -115,7 +115,7 @@ func TestStoryOfManyChoicesShowsTheFaultsAndTheLastOnes(t *testing.T) {
 	assert.NotContains(t, text, "delay 0\n")
 }
 
-func TestReplayedStoryIsReducedWhereItsFileIs(t *testing.T) {
+func TestOnlyAnExactReplayOfAShrunkFileSaysWhichChoicesMatter(t *testing.T) {
 	s := reduced()
 	file := explore.NewFile("s", "random", 17, s.Outcome, s.Choices)
 	answer := explore.Answer{Outcome: s.Outcome, Asked: 1204, Choices: s.Choices}

@@ -76,7 +76,7 @@ func TestAShortIDIsNotConfusedWithALongerOne(t *testing.T) {
 	}
 }
 
-func TestTheLastEventsStayIfTheyAreOfTheFailuresJob(t *testing.T) {
+func TestTheLastEventsAreShownIfTheyConcernTheFailingJob(t *testing.T) {
 	text := twoJobs().text(explore.Failure{Key: "once", Invariant: true, Message: "job jsecond2 repeats a request"})
 	assert.Contains(t, text, "accepted jsecond2\n")
 	assert.Contains(t, text, "request 24 of jsecond2\n")

@@ -82,8 +82,8 @@ type summaryRow struct {
 
 func (r summaryRow) time() string { return fmt.Sprintf("+%.4fs", r.at.Seconds()) }
 
-// summaryRows returns the events and choices of a race in order. A message gets a row for its delivery, and not for its
-// send.
+// summaryRows returns the events and choices that package race has selected, in order. A message gets a row for its
+// delivery, and not for its send.
 func (s Story) summaryRows(r race.Race) []summaryRow {
 	var rows []summaryRow
 	for _, i := range r.Events {

@@ -52,11 +52,12 @@ func newViolation(what, instead string, why reason) violation {
 	return violation{message: what + ": use " + instead + ": " + string(why), what: what, why: why}
 }
 
-// Cause returns the source of nondeterminism that the violated rule prevents; empty for findings about
-// exceptions.
+// Cause returns the source of nondeterminism that the violated rule prevents; empty for a finding about a
+// //simvet:allow comment.
 func (f Finding) Cause() Cause { return f.violation.why.cause() }
 
-// What returns what the code uses, such as "crypto/rand" or "go statement"; empty for findings about exceptions.
+// What returns what the code uses, such as "crypto/rand" or "go statement"; empty for a finding about a //simvet:allow
+// comment.
 func (f Finding) What() string { return f.violation.what }
 
 // Declared returns the name of the package variable, or the last element of the import path, that the finding is

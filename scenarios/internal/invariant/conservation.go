@@ -202,7 +202,8 @@ func (c *conservation) checkExact(s stats.Stream, what string, counted stats.Cou
 	return nil
 }
 
-// sampled returns the part of the counts that a tap sees, without the remainder of a plan that was never due.
+// sampled returns the part of the counts that an engine's tap sees. It leaves out the planned arrivals that never
+// became due, for example because the job was cancelled.
 func sampled(c stats.Counts) stats.Counts {
 	c.NotSent = [stats.Reasons]uint64{stats.NotStarted: c.NotSent[stats.NotStarted]}
 	return c

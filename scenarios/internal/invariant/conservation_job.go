@@ -84,8 +84,9 @@ func (c *conservation) checkStream(truth Executed) error {
 	return nil // the remaining entries were lost with their worker, or the worker still has them
 }
 
-// checkBounds checks the refused and unknown counts in each revision of a result. The number of executed requests that
-// its totals lack must be at least refused, and at most refused + unknown + missing.
+// checkBounds checks the refused and unknown counts in each revision of a result. Refused requests were reported by the
+// worker of an attempt that the gate had already closed. The number of executed requests that the totals lack must be
+// at least refused, and at most refused + unknown + missing.
 func (c *conservation) checkBounds(j *jobTotals) error {
 	var executed, released uint64
 	for _, truth := range c.audit.Truth.ofJob(j.job) {

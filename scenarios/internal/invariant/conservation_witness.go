@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// checkWitness compares the totals that a client has received with the result that it has received.
+// checkWitness compares the totals that a client's session (the witness) has received with the result that it has
+// received.
 func (c *conservation) checkWitness(w *witness) error {
 	totals := w.session.Books()
 	if totals.Final == nil {

@@ -11,8 +11,8 @@ import (
 
 // dependenciesFirst checks that no part of a workflow is dispatched, and no attempt of it opened, before every workflow
 // that it depends on has completed. A workflow is skipped only if a dependency has ended without completing. Workflows
-// change state only as allowed, only completed workflows have provided values, and each version of a context has one
-// content.
+// change state only as allowed, and only completed workflows provide values, such as a token, to later workflows. These
+// values are the job's context, and each version of a context has one content.
 type dependenciesFirst struct {
 	workflows orderedMap[workflowKey, progress]
 	contexts  orderedMap[string, contextOf] // by job

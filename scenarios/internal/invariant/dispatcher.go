@@ -12,8 +12,9 @@ import (
 // the run. The invariant then gets no more facts of the type. It belongs in the default case of a type switch.
 var errIgnored = errors.New("the invariant ignores facts of this type")
 
-// dispatcher holds the invariants of a run, as one check.Scanner. It passes each invariant the facts of its view,
-// except the types of facts that the invariant ignores. Most facts concern only a few invariants.
+// dispatcher holds the invariants of a run, as one check.Scanner. It passes each invariant the facts of its view (a
+// filter of the gates' facts; see views.go), except the types of facts that the invariant ignores. Most facts concern
+// only a few invariants.
 type dispatcher struct {
 	members  []member
 	ofView   [viewCount]memberSet

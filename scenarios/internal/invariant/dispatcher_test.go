@@ -48,7 +48,7 @@ func TestAnInvariantGetsAllFactsExceptIgnoredTypes(t *testing.T) {
 	require.Equal(t, second.Name(), broken.Invariant)
 }
 
-func TestAnIgnoredFactBreaksNoInvariantThatIsHeldByItself(t *testing.T) {
+func TestAnIgnoredFactIsNoViolationOutsideADispatcher(t *testing.T) {
 	judge := check.NewJudge(NewAudit(nil).All()...)
 	require.Nil(t, judge.Observe(check.Observation{Event: fact.PushFailed{Job: "j1"}}))
 }

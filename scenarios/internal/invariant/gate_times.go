@@ -160,7 +160,8 @@ func (g *gateTimes) checkRequest(f *frame, now core.Instant) error {
 	return nil
 }
 
-// checkDispatch allows for the delays of the task that passes the request on, after the ledger has stored the turn.
+// checkDispatch checks the times in the request that starts a workflow. It allows for the delays of the task that sends
+// the request, after the ledger has stored that it is the workflow's turn.
 func (g *gateTimes) checkDispatch(out protocol.Dispatch, now core.Instant) error {
 	if out.Manager == 0 {
 		return fmt.Errorf("the clock of job %s is read for no known manager, as %+v", out.Job, out.Clock)

@@ -90,7 +90,8 @@ func (c *honestQuantiles) Observe(o check.Observation) error {
 	return nil
 }
 
-// end compares an attempt that has ended with its plan. If it leaves a remainder, it accounts for fewer arrivals.
+// end compares an attempt that has ended with its plan. An attempt that leaves the rest of its plan to a successor
+// (f.Rest) accounts for fewer arrivals than were planned.
 func (c *honestQuantiles) end(f fact.LoadEnded) error {
 	planned, n := c.streams.get(f.Stream).planned, f.Cumulative.NotSent
 	plan := c.audit.Model.PlanOf(f.Stream)

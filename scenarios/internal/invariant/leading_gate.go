@@ -82,8 +82,8 @@ func (c *leadingGate) show(shown []check.Observation, o check.Observation) []che
 	return append(shown, o)
 }
 
-// lasts reports whether the term that is shown still lasts, given the tasks of its process. A task that is
-// started again belongs to the next term, which has not begun yet.
+// lasts reports whether the leader's term still lasts, given the tasks that run in its process. If a task of the term
+// has ended and runs again, it belongs to the next term, which has not begun yet.
 func (c *leadingGate) lasts(running []string) bool {
 	for len(c.tasks) > 0 && !slices.Contains(running, c.tasks[0]) {
 		c.tasks = c.tasks[1:]

@@ -102,7 +102,7 @@ func TestDuplicateResultsAreComparedWithAModel(t *testing.T) {
 	}.test(t, func(*Audit) check.Invariant { return newDuplicatesAreSeen() })
 }
 
-func TestAggregateOnceLosesNoDatacenter(t *testing.T) {
+func TestAggregateOnceRequiresEveryDatacenterInAnAggregate(t *testing.T) {
 	aggregate := func(revision uint64, datacenters ...string) fact.Aggregated {
 		return fact.Aggregated{Job: "j1", Workflow: "wf", Revision: revision, Datacenters: datacenters}
 	}

@@ -143,7 +143,7 @@ func TestWorkersThatLeaveGetNoNewLoad(t *testing.T) {
 	}.test(t, func(s *Audit) check.Invariant { return newCapacity(s) })
 }
 
-func TestShortfallNamesItsReason(t *testing.T) {
+func TestArrivalsThatWereNotSentNeedAValidReason(t *testing.T) {
 	accepted := by("w1", 0, fact.LoadAccepted{Stream: aStream, Planned: 10})
 	end := func(state protocol.EndState, sent uint64, reason stats.Reason, not uint64) history {
 		f := fact.LoadEnded{Stream: aStream, State: state, Cumulative: ok(sent)}

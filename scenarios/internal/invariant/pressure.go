@@ -7,8 +7,9 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// reading is the external pressure that a scenario lets a manager read, and the level that follows from it. It
-// does not depend on what nodes report, so the levels that gate and managers note are checked against it.
+// reading is the external pressure (how full a manager is, from 0 to 1) that a scenario lets a manager read, and the
+// level that follows from it. It does not depend on what nodes report, so the levels that gate and managers note are
+// checked against it.
 type reading struct {
 	level   backpressure.Level
 	since   time.Duration
@@ -57,7 +58,7 @@ func (a *Audit) mustHold(job string, at time.Duration) string {
 	return ""
 }
 
-// datacenters returns the datacenters of a job that a witness follows.
+// datacenters returns the datacenters of a job that a client follows with Audit.Witness.
 func (a *Audit) datacenters(job string) []string {
 	for _, w := range a.allWitnesses() {
 		if w.session.Job() == job {

@@ -46,7 +46,7 @@ func TestNoPushUnderRejectJudgesByTheLevelInForce(t *testing.T) {
 	}.test(t, newNoPushUnderReject)
 }
 
-func TestNoPushUnderRejectLetsAnotherThreadChangeTheLevel(t *testing.T) {
+func TestOverTCPTheLevelMayChangeBetweenAPushAndItsFact(t *testing.T) {
 	overTCP := newNoPushUnderReject(NewAudit(nil))
 	for _, event := range []core.Event{
 		fact.PushHeld{Job: "j1", Windows: 2},

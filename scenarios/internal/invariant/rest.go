@@ -96,8 +96,8 @@ func (a *Audit) AtRest() bool {
 	return keeps || !slices.ContainsFunc(a.rest.jobs, a.isStored)
 }
 
-// isBusyIn reports whether a task of its node still works on a remnant. A gate has a driver and subscribers for as long
-// as it keeps a job.
+// isBusyIn reports whether the named task of the remnant's node still works on the remnant. After a job's end, its
+// driver and subscriber tasks do not count, because they run for as long as the gate keeps the job.
 func (r *remnant) isBusyIn(task string) bool {
 	if r.stage == ended && (task == "job/"+r.what || strings.HasPrefix(task, "job/"+r.what+"/to/")) {
 		return false

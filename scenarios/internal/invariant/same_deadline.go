@@ -36,7 +36,8 @@ func (i interval) checkElapsed(stream stats.Stream, elapsed time.Duration, now c
 	return nil
 }
 
-// adoptedAttempts yields the attempts of an adoption. Their streams have no datacenter.
+// adoptedAttempts yields the running attempts that a gate asks a new manager to take over. Their streams have no
+// datacenter.
 func adoptedAttempts(m *protocol.Adopt) iter.Seq2[stats.Stream, protocol.AdoptedAttempt] {
 	return func(yield func(stats.Stream, protocol.AdoptedAttempt) bool) {
 		for i := range m.Shares {

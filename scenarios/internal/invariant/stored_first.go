@@ -139,8 +139,8 @@ func (c *storedFirst) learn(node string, d decision) error {
 	return fmt.Errorf("%s learns of %s of %s before the ledger has it", node, d.what, of)
 }
 
-// learnMark checks an acknowledgement of entries. A job whose end is stored may expire before its next checkpoint, and
-// its late entries are then acknowledged with its removal.
+// learnMark checks an acknowledgement of entries. A job whose end is stored may expire before its next checkpoint. Its
+// late entries are then acknowledged when the job is removed, without being stored.
 func (c *storedFirst) learnMark(worker string, stream stats.Stream, entry uint64) error {
 	if c.stored[ofJob("the end", stream.Job, 0)] {
 		return nil

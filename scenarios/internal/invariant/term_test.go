@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-func TestTheNextClaimOfAGateDoesNotReviveItsTerm(t *testing.T) {
+func TestAnEndedTermStaysEndedWhenItsGateStartsTheNextTerm(t *testing.T) {
 	var gate leadingGate
 	for token := range uint64(2) {
 		gate.show(nil, check.Observation{Node: "g1", Event: fact.TermBegan{Token: token + 1}})

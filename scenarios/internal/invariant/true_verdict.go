@@ -97,7 +97,8 @@ func (x *exit) checkWarmUps(seen *targetLog) error {
 	return nil
 }
 
-// conditions returns the lines of the thresholds of the job file, which follow the built-in ones.
+// conditions returns the result's lines for the thresholds of the job file. A line has the range and the verdict of one
+// threshold. These lines follow the lines of the built-in thresholds.
 func (x *exit) conditions() []results.Threshold {
 	return x.document.Thresholds[len(x.document.Thresholds)-len(x.file.Thresholds):]
 }
@@ -199,7 +200,7 @@ func (x *exit) checkCode(seen *targetLog) error {
 		}
 	case exitcode.Failed:
 		planned := float64(counts.Planned())
-		// With accept_lost, code 1 replaces 4 if the job states worker_lost.
+		// With accept_lost, exit code 1 replaces exit code 4 if the job file has a threshold on worker_lost.
 		_, limitsLoss := x.file.Limits["worker_lost"]
 		isFailure = isFailure || len(measured) == 0 || d.OK == 0 && d.Failed+d.Unknown > 0 && x.MayLose ||
 			x.file.Settings.AcceptLost && (x.MayLose || x.LateChange) && limitsLoss

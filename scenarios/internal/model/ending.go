@@ -103,7 +103,8 @@ func (j *job) openingDelay(origin time.Duration) time.Duration {
 	return max(origin-j.submitted.began-j.end().value.Waited, 0)
 }
 
-// checkCalmEnding requires that each workflow ends as its engines have, unless the job was cancelled or its time is up.
+// checkCalmEnding requires that, in a run without faults, each workflow ends as its engines have, unless the job was
+// cancelled or its time is up.
 func (j *job) checkCalmEnding(end *protocol.JobStatus) error {
 	if end.State == protocol.JobCancelled {
 		return j.checkCancelled(end)

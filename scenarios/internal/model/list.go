@@ -166,7 +166,7 @@ type keptListing struct {
 	file    []byte
 }
 
-// Kept lists the results that a gate has kept.
+// Kept lists the result files that a gate has kept of ended jobs.
 func (m *Model) Kept(ctx context.Context, c *client.Client, name string, limit uint32) (protocol.KeptList, error) {
 	k := &keptListing{request: protocol.KeptRequest{Name: name, Limit: limit}}
 	return do(m, c, &k.call, &k.list, func() { m.kept = append(m.kept, k) },

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 )
 
-// checkPace requires that in a calm run nothing takes longer than it must.
+// checkPace requires that in a calm run, which has no faults, nothing takes longer than it must.
 func (j *job) checkPace() error {
 	end := j.end().value
 	if !j.faults.isCalm() || end == nil {

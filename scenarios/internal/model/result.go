@@ -248,8 +248,8 @@ func (j *job) checkWhole(job *protocol.JobResult, r *protocol.WorkflowResult) er
 	return nil
 }
 
-// checkSession requires that the results and the status in a session's Books are at least as new as any that the
-// session has delivered to its subscriber.
+// checkSession requires that the results and the status that a session keeps (Session.Books) are at least as new as any
+// that it has delivered to its subscriber.
 func checkSession(f *follower) error {
 	books := f.session.Books()
 	for _, r := range f.workflows {

@@ -157,7 +157,8 @@ func checkProgress(earlier, s *protocol.JobStatus) error {
 		between("its deadline", s.Deadline, earlier.Deadline, never))
 }
 
-// listed returns the first lines about what a job has lost. The last line of a long list only counts the rest.
+// listed returns the first 90 lines of a status's list of what the job has lost. The later lines are not compared,
+// because the last line of a long list only counts the omitted lines.
 func listed(degraded []string) []string { return degraded[:min(len(degraded), 90)] }
 
 // checkQuery requires that the response to a status request shows the job as of the request, or later.

@@ -40,7 +40,7 @@ func together(functions ...func()) bool {
 	}
 }
 
-func TestStartBesideShutdownOfGocron(t *testing.T) {
+func TestGocronStartConcurrentWithShutdown(t *testing.T) {
 	for i := range attempts {
 		s, err := gocron.NewScheduler()
 		if err != nil {
@@ -52,7 +52,7 @@ func TestStartBesideShutdownOfGocron(t *testing.T) {
 	}
 }
 
-func TestRunBesideShutdownOfBatcher(t *testing.T) {
+func TestBatcherRunConcurrentWithShutdown(t *testing.T) {
 	b := batcher.New(time.Microsecond, func([]any) error { return nil })
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
@@ -99,8 +99,8 @@ func TestMPMCQueueRefusesWithRoom(t *testing.T) {
 	}
 }
 
-// The process ends by a panic in a goroutine of the scheduler.
-func TestStartBesideWaitOfQuartz(t *testing.T) {
+// When the bug shows, a goroutine of the Quartz scheduler panics and ends the process.
+func TestQuartzStartConcurrentWithWait(t *testing.T) {
 	s, err := quartz.NewStdScheduler()
 	if err != nil {
 		t.Fatal(err)

@@ -344,7 +344,7 @@ func (r *RunCommand) runAt(
 
 func (r *RunCommand) unattended() time.Duration {
 	if r.Detach {
-		return 0 // the job never needs a follower
+		return 0 // a detached job is never cancelled for lack of a client that follows it
 	}
 	return follow.Unattended
 }

@@ -34,7 +34,8 @@ func (f resultsFlags) open(log *slog.Logger) (*keptResults, error) {
 // keptResults is the archive of a gate, whose list includes the jobs that have just ended.
 type keptResults struct {
 	*archive.Archive
-	rounds chan chan struct{} // asks keepResults for a round, after which it closes the channel that it has received
+	// Asks keepResults to store the due results now; it closes the inner channel when it is done.
+	rounds chan chan struct{}
 }
 
 // List implements gate.Results. It waits for at most keepInterval until the due results are stored.

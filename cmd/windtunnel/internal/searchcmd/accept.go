@@ -73,7 +73,7 @@ func (a *AcceptCommand) Run(c *console.Console) error {
 	return nil
 }
 
-// acceptCandidate is a failure that is to be accepted in the folder home.
+// acceptCandidate is a failure that is to be accepted. Its field home is the folder whose accepted.yaml will list it.
 type acceptCandidate struct {
 	findings.Kept
 	accept.Replay
@@ -113,7 +113,7 @@ func replayAll(c *console.Console, last accept.Search, all []acceptCandidate) er
 	defer replayer.Close()
 	err := buildFlags{flags.Build}.export(c.Ctx)
 	for i := 0; i < len(all) && err == nil; i++ {
-		path, _ := filepath.Abs(all[i].Path) // accept.Home has done so without an error.
+		path, _ := filepath.Abs(all[i].Path) // accept.Home has already resolved this path without an error.
 		all[i].Replay, err = replayer.Replay(c.Ctx, suiteOf(all[i].File), all[i].Kept, last.Samples[path])
 	}
 	return err

@@ -184,6 +184,7 @@ func TestAShardThatKeepsItsFolderShowsThatAFindingIsGone(t *testing.T) {
 	require.Equal(t, map[string]shards.Status{"twice": shards.Gone}, statuses(merged), out)
 }
 
+// A finding counts as known if the shards began with it, even if the output folder of the merge is empty.
 func TestAMergeIntoAnEmptyFolderKnowsWhatItsShardsStartedFrom(t *testing.T) {
 	first := MergeCommand{Out: t.TempDir()}
 	first.Folders = night(t, first.Out, 1, "1", breaks("a", twice))

@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// However a run ends, the commands sim and merge report it and return the matching exit code.
 func TestSimAndItsMergeAccountForEveryEnd(t *testing.T) {
 	fail := func(o *explore.Outcome) { o.Failure = &explore.Failure{Key: "a.go:1"} }
 	block := func(o *explore.Outcome) { o.Failure = &explore.Failure{Key: "a.go:1", Blocked: true} }
@@ -71,6 +72,7 @@ func TestSimWithoutARunIsNoSuccess(t *testing.T) {
 	require.Contains(t, out.String(), "nothing was checked")
 }
 
+// A panic is pending if the run ends while the panicking task still runs its deferred calls.
 func TestSimNamesPendingPanicsAndWorkloadsThatNeverRan(t *testing.T) {
 	scenario := check.Scenario("open", func(r *check.Run) {
 		w := r.World(sim.Config{})
@@ -102,6 +104,7 @@ func TestShrinkingMakesItsMinimumRunsUnlessATimeLimitIsGiven(t *testing.T) {
 	}
 }
 
+// A search may extend its default time limit, but not a limit from --for, nor the limit of --types.
 func TestOnlyTheDefaultTimeOfASearchGrows(t *testing.T) {
 	for flag, want := range map[string]time.Duration{"--seed=1": 10 * time.Minute, "--for=1m": 0, "--types": 0} {
 		var test TestCommand

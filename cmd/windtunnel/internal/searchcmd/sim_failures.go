@@ -90,7 +90,7 @@ func (s *simFailures) record(f findings.Failure, runs int) {
 	s.recorder.Found(recorded)
 }
 
-// announce prints a new cause while the campaign is running.
+// announce prints a new cause, a group of failures that are taken for one bug, while the campaign is running.
 func (s *simFailures) announce(c *findings.Cause, after time.Duration) {
 	if c.Err != nil {
 		s.c.Problem(c.Err)

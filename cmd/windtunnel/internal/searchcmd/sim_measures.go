@@ -23,7 +23,7 @@ func (m simMeasures) validateMeasures() error {
 	return testGuidance{UntilQuiet: m.UntilQuiet, CoverProfile: m.CoverProfile}.validateGuidance(false)
 }
 
-// reportMeasures prints novelty and code coverage, if they were asked for.
+// reportMeasures prints when the runs last reached something new, and the code coverage, if the flags ask for them.
 func (s *SimCommand) reportMeasures(c *console.Console, quiet *campaign.Quiet, coverage *campaign.Coverage) error {
 	if s.UntilQuiet == 0 && coverage == nil {
 		return nil

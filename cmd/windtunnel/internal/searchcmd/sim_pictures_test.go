@@ -28,7 +28,7 @@ func TestARunWithoutAHistoryCannotExportAHistory(t *testing.T) {
 	require.Empty(t, left)
 }
 
-func TestCampaignDrawsWhatItFound(t *testing.T) {
+func TestCampaignWritesAnHTMLReportBesideItsFailureFile(t *testing.T) {
 	var said bytes.Buffer
 	path := filepath.Join(t.TempDir(), "once-8f3a.json")
 	report := story.Story{Outcome: explore.Outcome{

@@ -41,7 +41,7 @@ func fails(r *check.Run, by time.Duration) { r.Fatalf("late by %v", by) }
 
 func holds(*check.Run, time.Duration) {}
 
-// failsOnTwoLines has one cause: its two assertions have different keys, but are in one function.
+// failsOnTwoLines counts as one bug (one cause): its two assertions have different keys, but are in one function.
 func failsOnTwoLines(r *check.Run, by time.Duration) {
 	if by > 20*time.Millisecond {
 		r.Fatalf("very late, by %v", by)

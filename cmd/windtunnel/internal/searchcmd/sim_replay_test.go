@@ -56,6 +56,7 @@ func TestCampaignWritesAndPrintsTheShrunkFailure(t *testing.T) {
 	require.Contains(t, problems.String(), " choices were not the default\n")
 }
 
+// A replay with --break exits with a failure only if the run fails before it reaches the breakpoint.
 func TestStoppedReplayFailsOnlyWhenItFailedBefore(t *testing.T) {
 	file := explore.File{Scenario: "late", Choices: explore.Choices{"stall n1#0/read 1": 3}}
 	stop := func(text string) (out bytes.Buffer, code int) {

@@ -94,13 +94,14 @@ func TestTheMarkOfEachKindOfEntry(t *testing.T) {
 	}
 }
 
+// A rare branch withholds the marks for new entries, but an entry that is sent again gets its mark.
 func TestOnlyTheFirstMarksMayBeWithheld(t *testing.T) {
 	b := newRig(t, "gate/withholds-first-marks")
 	require.Empty(t, b.apply(start, entry(1, 0)))
 	require.NotEmpty(t, b.apply(start, entry(1, 0)))
 }
 
-func TestAHintClosesNoWindowWhileAnotherDatacenterIsLive(t *testing.T) {
+func TestAWindowClosesEarlyOnlyWhenAllLiveDatacentersHaveCompletedIt(t *testing.T) {
 	for name, hear := range map[string]func(b *rig){
 		"it has an attempt opened": func(b *rig) { require.NoError(t, b.Open(streamIn("far"), shard, start, 0)) },
 		"it relays":                func(b *rig) { b.Heard("far", start) },
@@ -201,6 +202,7 @@ func TestAResultCountsLateLostAndUnwindowedRequests(t *testing.T) {
 	require.Zero(t, b.Cores(streamIn("far")))
 }
 
+// If a job's iterations may send several requests, its status has request counts even before any iteration has ended.
 func TestAStatusOfIterationsHasRequestsFromTheStart(t *testing.T) {
 	b := newRig(t)
 	for _, iterations := range []bool{true, false} {

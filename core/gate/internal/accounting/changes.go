@@ -27,8 +27,8 @@ func (a *Accounting) follow(e *stats.Entry) {
 	}
 }
 
-// reach returns the furthest position in its plan that an attempt can have reached before an elapsed time. Its worker
-// follows the plan changes that it has confirmed, and may or may not know the later changes.
+// reach returns the furthest position in its plan, counted in arrivals, that an attempt can have reached before an
+// elapsed time. Its worker follows the plan changes that it has confirmed, and may or may not know the later changes.
 func (o *opening) reach(elapsed time.Duration) uint64 {
 	return max(o.followed.From, o.plan.MaxBefore(int(o.followed.Changes), elapsed))
 }

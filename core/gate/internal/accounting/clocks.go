@@ -35,8 +35,8 @@ func (a *Accounting) Resume(storedAt, now stats.Time) {
 	}
 }
 
-// minSuspension applies to the gate that accepted the job. If a manager's time is this far ahead of the gate's time,
-// the gate concludes that it was suspended, and corrects its window clock.
+// minSuspension applies only while a job is at the gate that accepted it. If a manager's time is this far ahead of the
+// gate's time, the gate concludes that its own machine was suspended, and corrects its window clock.
 const minSuspension = 2 * time.Second
 
 // Synchronize corrects the window clock. sent is when a manager sent entries, by that clock, or 0 if the manager does

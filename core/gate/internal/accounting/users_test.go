@@ -24,6 +24,7 @@ func openUsers(t *testing.T, iterations uint32, f stats.Followed) (*rig, stats.S
 	return b, e.Stream, users.Plan
 }
 
+// The user time from the last entry of a closed attempt until its successor begins counts as lost.
 func TestUsersAreLostBetweenTwoAttempts(t *testing.T) {
 	b, stream, plan := openUsers(t, 0, stats.Followed{Reached: 10 * time.Second})
 	lost := func() uint64 {

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// maxAdoption is the maximum size of the shares in one adoption request, in bytes; every single share fits. A share is
-// a workflow's part in one datacenter.
+// maxAdoption is the maximum size of the shares in one adoption request, which hands a job to a new manager, in bytes;
+// every single share fits. A share is a workflow's part in one datacenter.
 const maxAdoption = core.DefaultMessageLimit / 2
 
 // apply sends the job's state in a datacenter to the new manager, which owns the shares from here on. Shares with a

@@ -24,8 +24,9 @@ type machine struct {
 	ledger   []byte     // the job at its last checkpoint
 	storedAt stats.Time // the time of that checkpoint
 	held     []Effects  // the effects of the steps since that checkpoint
-	queue    []*Start   // the waiting starts; pending has their shares that are still to be dispatched
-	pending  map[*Start][]Share
+	// The sets of workflows that wait to begin; pending has their shares that are not dispatched yet.
+	queue   []*Start
+	pending map[*Start][]Share
 
 	// What clients, managers and workers have been told.
 	attempts  []*worker

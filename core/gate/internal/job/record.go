@@ -115,7 +115,7 @@ func (h *history) edit() *incident.Record {
 	return &r
 }
 
-// levelKinds returns the events of the backpressure levels, by level.
+// levelKinds returns the kind of event for each backpressure level, indexed by level.
 func levelKinds() []incident.Kind {
 	return []incident.Kind{backpressure.Throttle: incident.Throttle, incident.Batch, incident.Reject}
 }

@@ -91,6 +91,8 @@ func absent(kind incident.Kind, worker string, from, until incident.Millis) inci
 	return incident.Event{Kind: kind, Worker: worker, From: unix + from, Until: unix + until, Ongoing: from == until}
 }
 
+// The event of a lost worker has the times that its manager reports, whether they arrive before or after the attempt
+// closes.
 func TestALossHasTheTimesOfItsManagerInAnyOrderOfMessages(t *testing.T) {
 	for _, closesFirst := range []bool{false, true} {
 		b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })

@@ -58,8 +58,8 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 	return j, nil
 }
 
-// apply repeats the requests whose responses the gate may not have received, and the starts that were under way. If the
-// job is being stopped, managers learn that when they adopt the job.
+// apply repeats the requests whose responses the gate may not have received, and the dispatches of workflows (each a
+// Start) that were under way. If the job is being stopped, managers learn that when they adopt the job.
 func (e Resume) apply(j *Job) {
 	if j.stage == Ended {
 		// Without this limit, every retained job would call its managers at every failover.

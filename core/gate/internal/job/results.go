@@ -79,7 +79,7 @@ func (j *Job) isComplete(x *share) bool {
 	return true
 }
 
-// aggregate pushes the workflow's next aggregate, of the shares that are whole.
+// aggregate pushes the next revision of a workflow's result, which combines its complete shares.
 func (j *Job) aggregate(w *workflow) {
 	w.revision++
 	var included []string

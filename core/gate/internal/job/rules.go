@@ -58,7 +58,7 @@ func (j *Job) DeadlineFor(datacenter string) (d Decision, ok bool) {
 	return Decision{Datacenter: datacenter, Extensions: j.extended.granted}, j.extended.granted > 0
 }
 
-// NeedsStart reports whether a workflow waits for managers to split it over their workers.
+// NeedsStart reports whether a workflow waits for managers to divide its load among their workers.
 func (j *Job) NeedsStart() bool {
 	return j.stage == Active && !j.mayBeOverdue() && slices.ContainsFunc(j.workflows, func(w workflow) bool {
 		return w.phase == phaseStarted && !w.isOpened() && w.has(func(x *share) bool { return x.refused == "" })

@@ -44,7 +44,7 @@ func TestAJobIsQueuedOnlyWhileNoWorkflowIsBeingDispatched(t *testing.T) {
 	require.ErrorIs(t, b.step(Turn{b.starts[0].Shares[0]}).Err, ErrNotActive)
 }
 
-func TestTheShortWaitAppliesOnlyWhileSomethingIsMissing(t *testing.T) {
+func TestTheQueueWaitIsShorterOnlyWhileADatacenterIsAbsentOrTooSmall(t *testing.T) {
 	b := accepted(t, second)
 	queued := func(missing bool) time.Duration {
 		b.settle(Queued{Start: b.starts[0], Place: 1, Why: "waiting", Missing: missing})
@@ -70,6 +70,7 @@ func (b *rig) deadlinesSent() (n int) {
 	return n
 }
 
+// While a job waits in the queue, the gate resends its deadline to the managers at intervals of half the deadline.
 func TestManagersOfAWaitingJobGetItsDeadlineTwicePerDeadline(t *testing.T) {
 	b := running(t, second)
 	b.wait(20 * time.Second)
@@ -110,7 +111,7 @@ func TestATickWakesAtTheNextThingThatIsDue(t *testing.T) {
 	}
 }
 
-func TestAJobThatEndsUnstoredWaitsForTheLedgerAlone(t *testing.T) {
+func TestAnEndedJobNeedsNoTickUntilItIsStored(t *testing.T) {
 	b := running(t, nil)
 	b.world.Stored = 0
 	b.complete()
@@ -149,6 +150,7 @@ func TestMessagesAgeWhileTheyWaitToBeSent(t *testing.T) {
 	}
 }
 
+// The request that hands a job to a new manager (an adoption) describes closed attempts and their successors.
 func TestAnAdoptionHasWhatASuccessorAndAClosedAttemptNeed(t *testing.T) {
 	b := running(t, longer)
 	adopted := func() protocol.AdoptedAttempt {
@@ -241,7 +243,7 @@ func TestWorkflowsStartTogetherOnlyIfTheyWaitForTheSameOnes(t *testing.T) {
 	require.Equal(t, [][]int{{0, 2}, {1, 3}}, [][]int{b.effects.Starts[0].Workflows, b.effects.Starts[1].Workflows})
 }
 
-func TestACompletedAttemptWhoseLastEntryIsLostDecidesNothing(t *testing.T) {
+func TestACompletedAttemptWithoutItsLastEntryDoesNotEndTheJob(t *testing.T) {
 	b := running(t, nil)
 	result := b.result(protocol.EndCompleted)
 	result.Attempts[0].State = protocol.EndCompleted

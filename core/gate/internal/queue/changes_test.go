@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/internal/roletest"
 )
 
-// watched returns a queue of starts of jobs a, b and c in one datacenter, and a function that returns the jobs that
-// were woken since its last call.
+// watched returns a queue with one start (a set of workflows that begin together) for each of the jobs a, b and c, in
+// one datacenter. It also returns a function that returns the jobs that were woken since its last call.
 func watched() (q *Queue, starts []*Start, woken func() string) {
 	q, jobs := roomy(), ""
 	for i := range uint64(3) {
@@ -103,6 +103,7 @@ func TestOfTwoStartsThatBecomeReadyTogetherOnlyOneTakesTheirTarget(t *testing.T)
 	require.Equal(t, []fact.StartDropped{{Job: "b", Workflow: "wf"}}, roletest.Facts[fact.StartDropped](&seen))
 }
 
+// When a job of higher priority overtakes, the facts show the overtaken jobs waiting before the new job begins.
 func TestALostTurnIsNotedBeforeAnotherStartBegins(t *testing.T) {
 	q, _, _ := watched()
 	var notes []string

@@ -11,7 +11,7 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// line returns the only start of a new job.
+// line returns the only start of a new job. A start is a set of workflows that wait in the queue and begin together.
 func line(order uint64, priority uint32, cores uint32, datacenters ...string) *Start {
 	j := &Job{ID: string(rune('a' + order)), Order: order, Priority: priority, Datacenters: datacenters}
 	return &Start{Job: j, Workflow: "wf", Cores: cores, Wake: func() {}}

@@ -6,7 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/internal/duty"
 )
 
-// Of returns the starts of a job, and whether the job has a target.
+// Of returns the starts of a job (its queued sets of workflows), and whether the job holds a target.
 func (q *Queue) Of(j *Job) (starts []*Start, hasTarget bool) {
 	for _, s := range q.starts {
 		if s.Job == j {

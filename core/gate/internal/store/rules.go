@@ -11,7 +11,7 @@ import (
 type rules struct {
 	*duty.Rules
 	w              *Writer
-	put, confirmed int // numbers of checkpoints
+	put, confirmed int // how many checkpoints were passed to Put, and how many of them are stored
 }
 
 func newRules(ctx context.Context, w *Writer) *rules {

@@ -23,14 +23,14 @@ const (
 	recorded       = 12 // runs
 )
 
-// trial is a schedule without a verdict.
+// trial is a schedule that has neither passed nor failed yet.
 type trial struct {
 	Schedule
 	differences map[message]int // by message: in how many real runs a model has not explained it
 }
 
-// trials returns the schedules to run. They have a shortened keep-alive; at the level full, every second schedule has
-// the default keep-alive.
+// trials returns the schedules to run. They have a shortened keep-alive; with WINDTUNNEL_EFFORT=full, every second
+// schedule has the default keep-alive.
 func trials() (all []trial) {
 	for i := range need.AtFull(6, 100) {
 		keepAlive := 2 * time.Second
@@ -74,7 +74,7 @@ func TestModelsCoverTheKernel(t *testing.T) {
 		t.Skipf("it needs root, for network namespaces with TUN devices: %v", err)
 	}
 	models := []model{worldModel(t)}
-	if need.AtFull(false, true) { // clusterModel needs a build. At the level system, recordings check that model.
+	if need.AtFull(false, true) { // clusterModel needs a build. At lower effort, recorded runs check that model.
 		models = append(models, clusterModel(t))
 	}
 	var covered []realRun

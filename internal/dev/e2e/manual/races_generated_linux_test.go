@@ -60,8 +60,8 @@ var compoundStatements = []string{
 	"SELECT id AS spare FROM b ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED",
 }
 
-// The test cannot read the final keys without the search noticing, so each write returns the value that it has found. A
-// semicolon separates requests.
+// The search would treat a read of the final Redis keys as one more conflicting step. So the test makes no such read,
+// and each write returns the value that it has found. A semicolon separates requests.
 var redisStatements = []string{
 	"REDIS GET kID",
 	"REDIS MGET k1 k2",

@@ -75,6 +75,7 @@ func TestRacesFindsCodesAndShortTimesThatAreUsedTwice(t *testing.T) {
 	}
 }
 
+// Two requests are not sent concurrently if the second uses an ID that exists only after the first.
 func TestRacesPlansNoPairWhoseIDNeedsTheFirstRequest(t *testing.T) {
 	need.Full(t)
 	s := newSQLiteService(t, "enqueue")
@@ -87,6 +88,7 @@ func TestRacesPlansNoPairWhoseIDNeedsTheFirstRequest(t *testing.T) {
 	assert.Contains(t, s.search(0, "--min-searched=100"+idiomsService), "searched 2 of 2 groups")
 }
 
+// To check out from two sessions at once, the search must repeat the earlier steps in the second session.
 func TestRacesFillsTheCartOfASecondBrowser(t *testing.T) {
 	need.Full(t)
 	need.Program(t, "php")

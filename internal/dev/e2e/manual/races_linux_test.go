@@ -190,6 +190,7 @@ func TestRacesFindsTheRacesOfTheLibraryService(t *testing.T) {
 	require.Contains(t, windtunnel(0, "verify", files[0]), "fixed\n  all 6 distinct orders")
 }
 
+// The control cases are the journeys in controls.yaml, for each of which the right verdict is known.
 func TestRacesJudgesTheControlCasesOfTheLibraryService(t *testing.T) {
 	need.Full(t)
 	folder, windtunnel := copyLibrary(t)
@@ -230,6 +231,7 @@ func TestRacesJudgesTheControlCasesOfTheLibraryService(t *testing.T) {
 	require.Contains(t, races(3, "crash.yaml", "--", "."), "the shelf has collapsed")
 }
 
+// A derived group changes the requests of the journey: it sends a variant of a request, or repeats it first.
 func TestRacesSearchesTheDerivedGroupsOfTheLibraryService(t *testing.T) {
 	need.Full(t)
 	folder, windtunnel := copyLibrary(t)

@@ -119,6 +119,7 @@ func inModule(p project, variables ...string) project {
 	return project{p.t, p.path(shop + ".."), p.command}
 }
 
+// If windtunnel blocks a write to a file of the user, only a failure from before that write is reported.
 func TestARunWithARefusalHasOnlyTheFailureThatCameBefore(t *testing.T) {
 	need.Compiler(t)
 	p := inModule(newWriter(t, present, plain), "CORRECT=1", "FIRST=need $REAL/settings -", "SECOND=write $REAL/new -")

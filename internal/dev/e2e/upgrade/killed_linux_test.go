@@ -165,7 +165,7 @@ func startWithoutFirewall(t *testing.T, command *exec.Cmd) error {
 	return <-started
 }
 
-// drawSearch returns a search of generated tests in a writer.
+// drawSearch returns the command for a search of generated tests. p is a copy of testdata/writer.
 func (tr trial) drawSearch(p project) *exec.Cmd {
 	words := append([]string{p.command}, strings.Fields("test ./shop --parallel 2 --failures .failures"+bounds)...)
 	if tr.mounts {

@@ -50,7 +50,7 @@ func TestGitWorksInAWorktreeAndInASubmodule(t *testing.T) {
 	}
 }
 
-func TestTheFirewallFailsNoChildByEINTR(t *testing.T) {
+func TestTheSeccompFilterCausesNoEINTRInChildProcesses(t *testing.T) {
 	need.Compiler(t)
 	if runtime.GOARCH != "amd64" {
 		t.Skip("only amd64 can restart a call")
@@ -60,6 +60,7 @@ func TestTheFirewallFailsNoChildByEINTR(t *testing.T) {
 	inModule(writer, "TICKER="+ticker).expect(exitcode.OK, "test ./signals --seeds 2 --parallel 1"+bounds)
 }
 
+// A refusal is a write to a file of the user that windtunnel has blocked. Such a run must not count as passed.
 func TestARefusalIsNeverAPass(t *testing.T) {
 	need.Compiler(t)
 	writer := newWriter(t, present, plain)

@@ -63,6 +63,7 @@ func TestAStoredFailureOfABusyMachineReplays(t *testing.T) {
 	require.Contains(t, out, "no receipt after 30ms")
 }
 
+// Neighbors are tests that run in one process and share a schedule.
 func TestStoredFailuresWithHoldsNeighborsAndSQLiteReplay(t *testing.T) {
 	need.CC(t)
 	for name, c := range map[string]struct{ file, want string }{
@@ -108,6 +109,7 @@ func TestStoredFailuresWithFileStepsAndRacingTasksReplay(t *testing.T) {
 	}
 }
 
+// The failure file is from an earlier release, and its run crashes a node at a chosen moment.
 func TestAStoredFailureWithAnAimedCrashReplays(t *testing.T) {
 	need.Compiler(t)
 	p := newProject(t, stored("cd3ad208", "crashes"), present, present)

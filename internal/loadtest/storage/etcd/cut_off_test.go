@@ -51,7 +51,8 @@ func (m *member) Txn(ctx context.Context, _ *etcdserverpb.TxnRequest) (*etcdserv
 	return &etcdserverpb.TxnResponse{Header: &etcdserverpb.ResponseHeader{}, Succeeded: true}, m.check(ctx)
 }
 
-// A majority of the members works, so the ledger does. At the first address, only the kernel accepts connections.
+// A majority of the members works, so the ledger must work too. The member at the first address hangs: its kernel
+// accepts connections, but nothing responds.
 func TestAMemberThatHangsOrIsCutOffDelaysNothing(t *testing.T) {
 	hung, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -53,7 +53,7 @@ func TestALedgerWithoutAConnectionSaysWhy(t *testing.T) {
 	}
 }
 
-func TestAClosedConnectionHasOneReason(t *testing.T) {
+func TestAllErrorsOfAClosedConnectionGetTheSameExplanation(t *testing.T) {
 	for _, message := range []string{
 		`latest balancer error: connection error: desc = "error reading server preface: EOF"`,
 		`connection error: desc = "error reading server preface: read tcp [::1]:1: read: connection reset by peer"`,

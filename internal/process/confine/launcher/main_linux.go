@@ -115,8 +115,9 @@ func restrictFiles(rules map[string]uint64) error {
 	return nil
 }
 
-// refusedCalls returns the system calls that start or signal a process, and those that change the mode, owner, times or
-// attributes of a file. Landlock does not cover these.
+// refusedCalls returns the system calls that start or signal a process, and the calls that change the mode, owner,
+// times or attributes of a file. Landlock does not cover these. isSupervised says that a firewall.Firewall checks some
+// of the calls instead.
 func refusedCalls(isSupervised bool) []uint32 {
 	const pidfdSendSignal, ioUringSetup, fchmodat2, setxattrat, removexattrat = 424, 425, 452, 463, 466
 	calls := []uint32{

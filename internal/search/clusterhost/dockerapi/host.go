@@ -43,8 +43,8 @@ type Server struct {
 	Locale   Locale   // Locale and Access are only for PostgreSQL.
 	Access   string   // Access is the content of pg_hba.conf.
 	// Initialize prepares the data of the server, which runs outside of the cluster for that. At this point, PostgreSQL
-	// has the user postgres and the database control.Database, and MySQL has root and mysql.User. Equal keys give equal
-	// results.
+	// has the user postgres and the database control.Database, and MySQL has root and mysql.User. It must have the same
+	// effect for servers with the same Key.
 	Initialize func(dial Dial) (log string, err error)
 	Key        string
 }

@@ -1,6 +1,6 @@
 package guest
 
-// String returns what a task is about to do: "it reads".
+// String returns what a task (a thread or process of a guest) is about to do: "it reads".
 func (c CallClass) String() string {
 	return [...]string{
 		NoCalls: "nothing", reads: "it reads", writes: "it writes or connects",

@@ -52,7 +52,7 @@ func TestTheParentsOfTheTestFolderMayBePrivate(t *testing.T) {
 	require.Equal(t, "read\nscript\n", printed)
 }
 
-func TestAnInstallationIsNeverAllOfAFolderWithState(t *testing.T) {
+func TestThePrefixOfAProgramIsNeverASharedFolderLikeTmp(t *testing.T) {
 	for binary, want := range map[string]string{
 		"/tmp/env/bin/python": "/tmp/env", "/tmp/build/server": "/tmp/build", "/tmp/bin/server": "/tmp/bin",
 		"/tmp/server": "/tmp/server", "/bin/sh": "/bin", "/var/lib/x/sbin/x": "/var/lib/x",

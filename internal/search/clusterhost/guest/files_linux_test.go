@@ -123,7 +123,7 @@ func TestWhatCannotBeAGuestIsRefused(t *testing.T) {
 	require.ErrorContains(t, compileLibrary(filepath.Join(folder, "library"), "arm64"), "install gcc")
 }
 
-func TestOnlyALongComputationOrWaitEndsATurn(t *testing.T) {
+func TestAGuestFailsIfItHangsButNotIfTheMachineIsBusy(t *testing.T) {
 	seconds := func(perSecond time.Duration) (n int, err error) {
 		for s := new(stall); err == nil && n < 100; n++ {
 			err = s.check("server", time.Duration(n)*perSecond)

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// askPostgres starts the server with a name, and returns a text that depends on the server's settings, its random
-// numbers and the order of its tasks.
+// askPostgres starts PostgreSQL under the given name, and returns a text that depends on the server's settings, its
+// random numbers and the order in which its processes run.
 func askPostgres(t *testing.T, program *Program, name string, cpu *int) (string, *Machine) {
 	_, snapshot := Postgres(t, "")
 	server := &Alone{}

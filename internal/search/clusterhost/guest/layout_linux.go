@@ -23,7 +23,7 @@ type world struct {
 	name                [64]byte // the node's name
 	trace               uint64   // a hash of which task has waited when
 	order               uint64   // random numbers for the order of turns; 0: round robin
-	running             int32    // the index of the task that has the turn
+	running             int32    // the index of the task that has the turn, and so is the only task that runs
 	usedChildren        int32
 	lacks               lack
 	delayedCalls        CallClass

@@ -46,14 +46,16 @@ type Config struct {
 	// the commit is neither visible nor durable, and other commits wait for it. Commit must not call methods of the
 	// Machine.
 	Commit func(conn uint64, at int64) time.Duration
-	// Shuffle draws the order in which tasks run from the seed. Otherwise it is round robin.
+	// Shuffle draws the order in which tasks (the guest's threads and processes) run from the seed. Otherwise it is
+	// round robin.
 	Shuffle bool
 	// Delay returns how long a task is delayed before a system call of the class Delayed, while the guest has several
 	// tasks. It must not call methods of the Machine. A server is not delayed before it waits for the first time.
 	Delay    func(task int32, at int64) time.Duration
 	Delayed  CallClass
 	IsClient bool
-	// CPU is the real CPU to which all tasks are pinned, or nil. Waking another CPU costs more than most turns.
+	// CPU is the real CPU to which all tasks are pinned, or nil. Waking another CPU costs more than most turns. A turn
+	// is the time for which one task runs until it waits.
 	CPU *int
 }
 

@@ -147,7 +147,7 @@ func TestOnlyTheFirstStartKeepsTheRelationCache(t *testing.T) {
 	}))
 }
 
-func TestADumpRunsWithItsRows(t *testing.T) {
+func TestAPgDumpWithCopyDataWorksAsAMigration(t *testing.T) {
 	needServers(t)
 	const dump = "\\restrict key\nSELECT pg_catalog.set_config('search_path', '', false);\n" +
 		"CREATE TABLE public.t (v int);\nCOPY public.t (v) FROM stdin;\n%s\\.\n" +

@@ -57,7 +57,7 @@ func TestThreadsProcessesSignalsAndTimersBehaveAsOnLinux(t *testing.T) {
 	}
 }
 
-func TestTheKernelKeepsAGuestOnItsNode(t *testing.T) {
+func TestTheKernelBlocksAGuestThatBypassesTheLibrary(t *testing.T) {
 	folder := publicFolder(t)
 	static := compileProgram(t, "outside", "-static")
 	config := Config{Args: []string{folder, static}, Files: Files{TestFolder: filepath.Dir(static)}}
@@ -80,7 +80,7 @@ func TestTheKernelKeepsAGuestOnItsNode(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(folder, "escaped"))
 }
 
-func TestFilesOfTheKernelShowOnlyTheGuest(t *testing.T) {
+func TestProcSysAndDevRevealNothingOfTheRealMachine(t *testing.T) {
 	needServers(t)
 	inherited, err := unix.FcntlInt(1, unix.F_DUPFD, 100)
 	require.NoError(t, err)

@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// settle runs the guest's tasks until all of them wait, and the host has collected all that they have sent.
+// settle runs the guest's tasks (its threads and processes) until all of them wait, and the host has collected all that
+// they have sent. One task runs at a time, until it waits: that is its turn.
 func (m *Machine) settle() {
 	for turns := 0; !m.Ended(); {
 		for i := m.nextReady(); i >= 0 && !m.Ended(); i = m.nextReady() {

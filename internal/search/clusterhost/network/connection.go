@@ -150,7 +150,7 @@ func (nw *Network) AwaitsStoppedNode(test *Endpoint) bool {
 	for _, conn := range nw.conns {
 		client, server := conn.sockets[0].node, conn.sockets[1].node
 		cutOff := server.Off || conn.isHalfOpen() || nw.Separated(client, server)
-		unanswered := server.Paused && !conn.Replied // The end of a test pauses its nodes.
+		unanswered := server.Paused && !conn.Replied // When a test ends, its nodes are paused, and cannot reply.
 		if client == test && conn.ended != client && (cutOff || unanswered) {
 			return true
 		}

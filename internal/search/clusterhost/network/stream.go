@@ -217,7 +217,9 @@ func (s *stream) carries(f Frame) bool {
 }
 
 func (s *stream) Deliver(f Frame) {
-	if s.reverse.aborted && f.Kind != shm.FrameAccepted { // The machine itself resets a late acceptance.
+	// The receiver's socket is gone, so drop the frame. A late FrameAccepted still arrives, so that the receiver's
+	// machine can respond with a reset.
+	if s.reverse.aborted && f.Kind != shm.FrameAccepted {
 		s.nw.OnDrop(f, "its connection has ended")
 		return
 	}

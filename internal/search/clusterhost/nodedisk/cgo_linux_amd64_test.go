@@ -18,7 +18,7 @@ type losesUnsynced struct{}
 
 func (losesUnsynced) Choose(choice.Choice) int { return 1 }
 
-func TestCCodeHasTheDisk(t *testing.T) {
+func TestCCodeUsesTheSimulatedDisk(t *testing.T) {
 	need.CC(t)
 	binary, library := build(t, "cgo"), filepath.Join(t.TempDir(), "empty.so")
 	out, err := exec.Command("cc", "-shared", "-o", library, "-xc", "/dev/null").CombinedOutput()

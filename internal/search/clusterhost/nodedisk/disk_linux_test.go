@@ -42,7 +42,7 @@ func TestFilesThatOthersChangeAreKept(t *testing.T) {
 	require.Equal(t, os.FileMode(0o600), info.Mode())
 }
 
-func TestADiskOfWhichNothingCanBeLostHasOneState(t *testing.T) {
+func TestCrashAgainFindsNoNewStateIfAllIsSynced(t *testing.T) {
 	d := newNode(t, "", 1, nodedisk.Options{}).Disk
 	_, _, err := d.CrashAgain(choice.NewSeeded(1))
 	require.ErrorIs(t, err, nodedisk.ErrNoPowerCut)
@@ -75,7 +75,7 @@ func TestTheCostOfWriteFileDoesNotGrowWithTheDisk(t *testing.T) {
 	}
 }
 
-func TestADiskReturnsWrongData(t *testing.T) {
+func TestCorruptInvertsASector(t *testing.T) {
 	d := newNode(t, "", 1, nodedisk.Options{Sector: 512}).Disk
 	data := make([]byte, 1000)
 	require.NoError(t, os.WriteFile(filepath.Join(d.Folder, "file"), data, 0o600))

@@ -22,7 +22,7 @@ import (
 func TestFilesOfGuestsAsInTheKernel(t *testing.T) { guestComparison(t, "sequences").run() }
 
 // The files that a guest finds in the folder of its test can be locked, changed and then removed like its own.
-func TestFilesOfTheTestAsInTheKernel(t *testing.T) {
+func TestFilesFromTheTestFolderBehaveAsOnLinux(t *testing.T) {
 	c := guestComparison(t, "given")
 	makeFiles := exec.CommandContext(t.Context(), c.binary)
 	makeFiles.Dir = filepath.Dir(c.binary)

@@ -34,5 +34,5 @@ type shownFile struct {
 	isRemoved     bool // the file is removed, so the machine may reuse its inode number
 	isMapped      bool // the guest may change the file through mmap
 	isShm         bool // the file is the folder /dev/shm
-	isCopy        bool // the file was copied to the disk from a lower layer; see guest/trap/layers.c
+	isCopy        bool // the file is a copy of a file of the test or of the real machine; see guest/trap/layers.c
 }

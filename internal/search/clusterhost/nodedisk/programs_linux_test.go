@@ -83,7 +83,7 @@ func count(output, pattern string) int {
 const lastSync = 3 + 2*20 - 1
 
 // A correct store loses nothing that it has stored. A store that omits a step loses data, or cannot be opened again.
-func TestLossesOfPowerFindMissingSteps(t *testing.T) {
+func TestPowerCutsExposeStoresThatSkipAStep(t *testing.T) {
 	const seeds = 25 // power cuts for each kind of store
 	binary := build(t, "stores")
 	for _, c := range []struct {

@@ -63,8 +63,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// Recycle takes away the root of a disk that is no longer used, if NewStandard can use it again. The caller removes
-// what is left.
+// Recycle moves the root of a disk that is no longer used to spares, if NewStandard can use it again. The caller
+// removes what is left.
 func Recycle(root string) {
 	if !renew(root, "/") || leftovers.Guard(os.TempDir()) != nil {
 		return

@@ -26,7 +26,7 @@ type Trigger struct {
 	Left time.Duration
 	// Operations is, for a program's first start, the number of its disk operations in the time Left; otherwise 0.
 	Operations int
-	OfWorkload bool // OfWorkload says that a ready workload has asked for the faults.
+	OfWorkload bool // OfWorkload says that a built-in workload of sim/cluster has asked for the faults.
 	// Places is nil unless the trigger stands for all places in the source where a run may hold a goroutine. A run has
 	// such a trigger if its test has asked for holds.
 	Places map[Place]PlaceUse

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// A Form is the variant of an aimed fault that a search has chosen. The search tries the different forms in turn.
+// A Form is the variant of an aimed fault, which is a fault that a search has placed at a certain event (see Trigger).
+// The search tries the different forms in turn.
 type Form struct {
 	Kind      uint8 `json:"kind"`                // Kind is an index of Trigger.Kinds.
 	Length    uint8 `json:"length"`              // The fault lasts for 100 ms << Length.

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Failure files have these kinds in the keys of their choices.
+// The kind of a message is part of the keys of choices in failure files, so it must stay as it is.
 func TestKindsOfMessagesLeaveOutIdsAndValues(t *testing.T) {
 	for data, want := range map[string]messageKind{
 		"POST /v1/orders/17/pay?at=3 HTTP/1.1\r\nHost: a": "POST /v1/orders/*",
@@ -29,7 +29,7 @@ func TestKindsOfMessagesLeaveOutIdsAndValues(t *testing.T) {
 	}
 }
 
-func TestOnlyAnAimAsksForAFaultAtAnEvent(t *testing.T) {
+func TestARandomSeedNeverPutsAFaultAtAnEventButAnAimDoes(t *testing.T) {
 	question := func(trigger string, n uint64) choice.Choice {
 		stream := choice.NewStream(choice.Fault, aimLabel(trigger)+aimQuestion)
 		return choice.Choice{Kind: choice.Fault, Stream: stream, N: n, Alternatives: 2, Weights: neverDrawn}
@@ -48,7 +48,7 @@ func TestOnlyAnAimAsksForAFaultAtAnEvent(t *testing.T) {
 	}
 }
 
-func TestFormsFitTheTimeThatIsLeft(t *testing.T) {
+func TestLengthsOfAimedFaultsFitTheRemainingTime(t *testing.T) {
 	trigger := Trigger{Kinds: []string{"crash", "partition"}, Left: 3 * time.Second}
 	best := func(kind int) Form {
 		forms := trigger.Forms(kind)
@@ -59,7 +59,7 @@ func TestFormsFitTheTimeThatIsLeft(t *testing.T) {
 	require.Equal(t, Form{Kind: 1, Length: 4, Shape: shapeSplit}, best(1), "it is alone for 1.6 s")
 }
 
-func TestFormOfAnotherTestGivesValidAnswers(t *testing.T) {
+func TestAnAimWithAnOutOfRangeKindStillGivesValidAnswers(t *testing.T) {
 	aim := Aim{Trigger: "a", Form: &Form{Kind: 7, Length: 2}}
 	for question, want := range map[string]int{"kind": 1, "length": 2} {
 		stream := choice.NewStream(choice.Fault, aimLabel("a")+question)

@@ -40,7 +40,7 @@ type cluster struct {
 	folder    string            // has the files of the nodes
 	disks     nodedisk.Options  // for the nodes that are added later
 	lives     map[string]uint64 // number of processes that the nodes of each name have had
-	reference bool              // whether the cluster was begun while muted, to serve a comparison
+	reference bool              // whether the cluster only serves a comparison: it was begun while roster.muted was set
 	watchdog  watchdog
 	affinity  *affinity
 }

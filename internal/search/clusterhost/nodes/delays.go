@@ -122,7 +122,9 @@ func (dl *delays) mayDelayCommit(s *commitState) bool {
 func (dl *delays) drawCommitDelay(server, client *node, s *commitState, at int64) time.Duration {
 	stream := dl.choices.stream(choice.Fault, fmt.Sprintf("commit/%s>%s %02x", client.Name, server.Name, s.shape()))
 	weights := []uint32{4 * uint32(min(1+stream.Draws(), 1<<20)), 1, 3}
-	if dl.roster.muted { // A muted cluster is reused for many runs, so do not lower the probability for later commits.
+	// A check mutes the cluster (control.Mute) while it repeats requests many times, so do not lower the probability
+	// for later commits.
+	if dl.roster.muted {
 		weights[0] = 4
 	}
 	// Tests that expect a server on localhost assume that it is idle, so use only the short delay.

@@ -41,7 +41,8 @@ const (
 	variedPlans    = 400
 )
 
-// The nightly CI run uses new seeds each time. A failure prints its plan, which can be added to the handwritten plans.
+// Each seed generates a plan: a scripted scenario for the windtunnel binary. The nightly CI run uses new seeds each
+// time. A failure prints its plan, which can be added to the handwritten plans.
 func TestVariedPlansOnSimulatedMachines(t *testing.T) {
 	need.Full(t)
 	need.Compiler(t)
@@ -64,7 +65,7 @@ func TestNodesSeeEachOtherAsOnLinux(t *testing.T) {
 	forEachTest(t, "testdata/network", func(t *testing.T, run Run, _ string) { passes(t, run) })
 }
 
-func TestOnlyGoroutinesThatAwaitNoNodeAreLeaks(t *testing.T) {
+func TestAGoroutineThatWaitsForANodeIsNotALeak(t *testing.T) {
 	need.Compiler(t)
 	for name, want := range map[string]int{"TestARequestOutlastsTheTest": 0, "TestNodesStopWithTheTest": 1} {
 		run := built(t, "testdata/network", name)

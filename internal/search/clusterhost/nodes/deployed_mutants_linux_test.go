@@ -14,7 +14,8 @@ import (
 )
 
 // These mutants are not run by the project's mutant runner, which changes only a test, and not the programs that the
-// test builds. Each mutant must be caught by a rule of the oracle, and not by the expectation of its plan.
+// test builds. Each mutant runs under a plan, a scripted scenario with an expected result. It must be caught by a
+// general rule of the oracle that checks every run, and not by that expected result.
 func TestPlansCatchTheirMutants(t *testing.T) {
 	paths, err := filepath.Glob(filepath.Join(deployed, "testdata", "mutants", "*.txtar"))
 	require.NoError(t, err)

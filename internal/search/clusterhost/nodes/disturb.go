@@ -66,7 +66,7 @@ type machines interface {
 // package sim: each kind has a stream of choices for each question, and the nth choice of a stream belongs to the nth
 // slot.
 type disturbance struct {
-	kinds  []string // kinds are the requested kinds that have episodes, and so can be aimed.
+	kinds  []string // kinds are the requested kinds that have episodes; a search can aim them at events.
 	on     []string // on are the requested kinds that this run injects at random moments.
 	chosen []*node  // chosen are the only nodes that have faults. If it is empty, all servers do.
 	ended  bool
@@ -75,7 +75,7 @@ type disturbance struct {
 	count map[*overlay.Fault]func() // count has the functions that update the Effects of faults in progress.
 
 	holds      bool // holds says that the test has asked for holds as a kind of fault.
-	ofWorkload bool // ofWorkload says that a ready workload has asked for the faults.
+	ofWorkload bool // ofWorkload says that a built-in workload of sim/cluster has asked for the faults.
 
 	waitsOutOutages bool  // see isWaiting
 	written         int64 // written is when the latest write of the workload succeeded, or the faults began.
@@ -129,7 +129,8 @@ type episode struct {
 }
 
 // nodeFaults has the function that begins an episode of each kind on a node whose program runs. That function returns a
-// function that ends the episode, or nil if there is nothing to undo. Partitions and actions also have episodes.
+// function that ends the episode, or nil if there is nothing to undo. Partitions and the actions of an operator also
+// have episodes, but are not listed here.
 var nodeFaults = map[string]func(*injector, *episode, *node) (undo func()){
 	PowerCut:                      (*injector).failPower,
 	gracefulRestart:               (*injector).restartGracefully,
@@ -171,7 +172,7 @@ func (in *injector) disturb(names []string) error {
 	drawn := slices.DeleteFunc(slices.Clone(d.on), isReplyKind)
 	in.drawPace(drawn)
 	for _, kind := range drawn {
-		if in.pace.slot == 0 || in.supervisor.covers(in.clock.Now) { // A first start needs the short slots.
+		if in.pace.slot == 0 || in.supervisor.covers(in.clock.Now) { // Short slots can hit a program's first start.
 			in.slot(d, kind, firstSlot)
 		} else {
 			in.slot(d, kind, in.pace.slotOf(kind))

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// operator is the goroutine of a workload that performs its actions. Each action is a kind of episode, so it is drawn,
-// aimed and shrunk like a fault.
+// operator is the goroutine of a workload that performs its actions: administrative operations that the test supplies,
+// such as taking a snapshot. Each action is a kind of episode, so it is drawn, aimed at events and shrunk like a fault.
 type operator struct {
 	respond func(control.Reply) // nil unless the operator waits for its next action
 	servers []string

@@ -8,8 +8,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A pace spreads the faults of a ready workload evenly over its length. Growing slots would put most of them into the
-// first second, when the servers have no state yet. The zero value is for all other tests, whose length is unknown.
+// A pace spreads the faults of a built-in workload of sim/cluster evenly over its length. Time is divided into slots,
+// each with at most one fault of a kind. By default each slot is twice as long as the slot before, which would put most
+// faults into the first second, when the servers have no state yet. The zero value is for all other tests, whose length
+// is unknown.
 //
 // The choices of a pace affect only each other's weights, so shrinking can shorten a run without moving its faults.
 type pace struct {

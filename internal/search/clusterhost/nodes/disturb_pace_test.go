@@ -29,7 +29,7 @@ func pacedFaults(
 	return length, begins
 }
 
-func TestMostWorkloadsAreShortUnlessTheyHaveALength(t *testing.T) {
+func TestMostWorkloadsAreShortUnlessTheirLengthIsFixed(t *testing.T) {
 	const short = 2500 * time.Millisecond
 	runs := map[time.Duration]int{}
 	for seed := range uint64(200) {
@@ -46,7 +46,7 @@ func TestMostWorkloadsAreShortUnlessTheyHaveALength(t *testing.T) {
 	require.Empty(t, begins)
 }
 
-func TestTheFaultsOfAWorkloadAreSpreadEvenlyAndFollowBeats(t *testing.T) {
+func TestFaultsOfAWorkloadAreSpreadEvenlyAndOverlapRequests(t *testing.T) {
 	const action = control.ActionPrefix + "snapshot"
 	var halves [2]int
 	actions := 0
@@ -79,7 +79,7 @@ func TestAShorterWorkloadKeepsItsFaults(t *testing.T) {
 	require.Positive(t, shortened)
 }
 
-func TestEachWorkloadHasASlot(t *testing.T) {
+func TestSomeSlotSizeFitsAnyWorkloadLength(t *testing.T) {
 	for _, length := range []time.Duration{time.Nanosecond, time.Second, 20 * time.Second, 5 * time.Minute} {
 		for kinds := 1; kinds < 40; kinds++ {
 			require.Contains(t, slotWeights(length, kinds), uint32(1), "%v, %d kinds", length, kinds)

@@ -116,7 +116,8 @@ func (in *injector) endShutdown(n *node) {
 	}
 	in.countAsFaulty(n, s.downtime)
 	in.clock.After(s.downtime, func() {
-		// Calm has started the programs that were down, and the test may have stopped them again since.
+		// The test's call of Calm, which ends all faults, has started the programs that were down. The test may have
+		// stopped them again since.
 		startedByCalm := s.disturbance.ended && s.downtime > 0
 		if n.life == life && !startedByCalm && !in.roster.finished {
 			in.machines.restart(n)

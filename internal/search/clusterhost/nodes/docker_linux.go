@@ -18,7 +18,8 @@ import (
 )
 
 // docker is the dockerapi.Host of a run. The engine is served at the host's own address, as package control is. It is
-// only called from planned events: a coroutine cannot be resumed while the thread is pinned for a window.
+// only called from planned events: while nodes run, the host's goroutine is locked to its thread (see affinity), and
+// cannot resume the engine's coroutines.
 type docker struct {
 	c      *cluster
 	engine *dockerapi.Engine
@@ -159,7 +160,7 @@ func (d *docker) Start(name string) (listens bool) {
 	}
 	runner, _ := n.process.link.(*guestRunner)
 	if runner.machine.AwaitListener() != nil {
-		n.next = d.c.clock.Now // The next window ends the process.
+		n.next = d.c.clock.Now // The process ends when the node runs next.
 		return false
 	}
 	d.Output(name)

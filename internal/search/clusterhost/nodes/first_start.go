@@ -10,9 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A program creates its files within microseconds of Start, before its test can ask for faults. So if a fault is aimed
-// at a first start, the start is postponed until a workload has said which faults it allows. If the test does anything
-// else first, the program starts undisturbed.
+// A program creates its files within microseconds of Start, before its test can ask for faults. So if the search aims a
+// fault at the first start of a program, the start is postponed until a built-in workload of sim/cluster has said which
+// faults it allows. If the test does anything else first, the program starts undisturbed.
 
 const (
 	maxHold            = 100 * time.Millisecond
@@ -26,8 +26,8 @@ var startKinds = []string{sim.FaultCrash.String(), PowerCut}
 // firstStarts lets faults be aimed at the first starts of Go programs.
 type firstStarts struct {
 	injector *injector
-	unseen   []*firstStart // starts that are not yet offered, since the test has only prepared other nodes so far
-	offered  []*firstStart // the starts that a workload has followed, so that faults can be aimed at them
+	unseen   []*firstStart // starts that are not yet in offered, since the test has only prepared other nodes so far
+	offered  []*firstStart // the starts after which the test has begun a workload; faults can be aimed at them
 }
 
 type firstStart struct {

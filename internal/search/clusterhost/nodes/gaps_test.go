@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-func TestExcusedExitsAndHandlerPanicsAreNamed(t *testing.T) {
+func TestExitsAfterSIGHUPAndHandlerPanicsAreReportedAsNotChecked(t *testing.T) {
 	c, a, b := threeServers(nil)
 	for n, signal := range map[*node]syscall.Signal{a: syscall.SIGHUP, b: syscall.SIGTERM} {
 		_, err := c.controller.act(control.Request{Action: control.Signal, Node: n.Name, Signal: int(signal)})

@@ -101,7 +101,7 @@ func (gs *guests) snapshotOf(g *guestNode, r *control.Guest) (_ *guest.Snapshot,
 	if g.args, err = g.server.SettingArgs(r.Settings); err != nil {
 		return nil, err
 	}
-	if d := db.Of(r.Kind); r.Primary != "" && d.SQL { // The first files of the primary are a base backup.
+	if d := db.Of(r.Kind); r.Primary != "" && d.SQL { // The primary's initial files serve as the standby's base backup.
 		if n := gs.roster.named(r.Primary); n != nil && n.guest != nil && n.database() == d {
 			return n.guest.files, nil
 		}

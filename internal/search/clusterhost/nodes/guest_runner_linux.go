@@ -18,7 +18,8 @@ import (
 )
 
 // guestRunner does for one process of an installed server what the runtime of a Go node does by itself: it takes the
-// frames of a window from the shared memory, runs the window, and stores the sent frames in that memory.
+// frames of a window (an interval of virtual time) from the shared memory, runs the window, and stores the sent frames
+// in that memory.
 type guestRunner struct {
 	guests  *guests
 	delays  *delays
@@ -51,7 +52,7 @@ const maxUnconfirmed = 16 << 10
 
 const loopback = 127<<24 | 1
 
-// maxTraffic is how many bytes a run that is described keeps of the traffic of its guests.
+// maxTraffic is how many bytes of the traffic of its guests a run keeps for a report.
 const maxTraffic = 64 << 20
 
 func (r *guestRunner) run()   { r.granted = true }
@@ -284,7 +285,7 @@ func (r *guestRunner) commitDelay(id uint64, at int64) time.Duration {
 // maxSegment is the most data in one frame: it must fit into the inbox of a node.
 const maxSegment = 1 << 20
 
-// record keeps a segment if the run is described.
+// record keeps a segment of traffic if the run records details for a report (overlay.Run.Describe).
 func (r *guestRunner) record(conn *guestConn, s overlay.Segment) {
 	g := r.guests
 	bytes := &g.bytes

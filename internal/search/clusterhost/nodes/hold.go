@@ -68,7 +68,8 @@ func HeldKindWeight(kind string) float64 {
 	return 0.2
 }
 
-// PlaceUse is what a run has done at a place while faults were injected.
+// PlaceUse is what a run has done at a Place, a source position where a goroutine can be held, while faults were
+// injected.
 type PlaceUse struct {
 	Passes int
 	Held   []string // Held has the kind of fault that began during each hold, or HoldKind for no fault.
@@ -111,7 +112,7 @@ func (in *injector) endHolds() {
 	}
 }
 
-// allowHold tells a process before its window from when it may hold a goroutine.
+// allowHold tells a process, before it runs its next window of virtual time, from when it may hold a goroutine.
 func (in *injector) allowHold(n *node, places *shm.Places) {
 	if d := in.disturbed; d == nil || !d.holds || d.ended || n.program.Guest != nil || n.isTest() {
 		return

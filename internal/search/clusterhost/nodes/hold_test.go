@@ -107,7 +107,7 @@ func (holds holdChooser) Choose(c choice.Choice) int {
 	return answer
 }
 
-func TestAFaultBeginsDuringAHoldAndNothingHidesItsHang(t *testing.T) {
+func TestAShutdownBeginsDuringAHoldAndNoCrashHidesItsHang(t *testing.T) {
 	c, _, b := holding(t, lastOf{Hold{Place: janitor}.label() + kindQuestion: 1}, gracefulRestart, "crash")
 	hold(c, b)
 	advance(c, 10*time.Millisecond)
@@ -121,7 +121,7 @@ func TestAFaultBeginsDuringAHoldAndNothingHidesItsHang(t *testing.T) {
 	require.True(t, c.injector.hidesHang(crash, b))
 }
 
-func TestHoldsCountTowardsTheLimit(t *testing.T) {
+func TestHoldsCountTowardsTheLimitOnFaultyNodes(t *testing.T) {
 	const forbidden = uint64(math.MaxUint64)
 	c, a, b := holding(t, lastOf{})
 	do(t, c, control.Request{Action: control.LimitFaults, Number: 1, By: 5 * time.Second})
@@ -137,7 +137,7 @@ func TestHoldsCountTowardsTheLimit(t *testing.T) {
 	require.NotEqual(t, forbidden, mayHoldFrom(c, b))
 }
 
-func TestHoldsKeepToTheFocusOfARun(t *testing.T) {
+func TestOnlyTheNodeThatARunFocusesOnHasHolds(t *testing.T) {
 	const forbidden = uint64(math.MaxUint64)
 	c, a, b := holding(t, lastOf{})
 	c.injector.pace.focus = 1
@@ -177,7 +177,7 @@ func TestALivelockIsManyMoreMessagesThanUsual(t *testing.T) {
 	}
 }
 
-func TestHoldsWithoutAGoProgramAreAGap(t *testing.T) {
+func TestHoldsWithoutAGoProgramAreReportedAsNotChecked(t *testing.T) {
 	c, _, _ := holding(t, lastOf{})
 	for _, n := range c.roster.servers() {
 		n.program.Guest = &control.Guest{}

@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// link connects the host with a node by two pipes. Each byte that the host sends lets the node run, and each byte that
-// it receives says that the node has reached the end of its window. With a socket, each read would wake the writer,
-// too.
+// link connects the host with a node by two pipes. Each byte that the host sends lets the node run for a window, an
+// interval of virtual time. Each byte that the host receives says that the node has reached the end of its window. With
+// a socket, each read would wake the writer, too.
 type link struct {
 	to, from int         // the host's ends of the pipes; to is -1 once it is closed
 	others   [2]*os.File // the node's ends: it reads the first, and writes the second

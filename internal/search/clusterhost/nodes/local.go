@@ -198,8 +198,8 @@ func (c *cluster) shareLocal(n *node, m memory) {
 	}
 }
 
-// followLocal acts on what the test has done in a window, before its frames are sent. A server starts when it is first
-// dialed, so a test pays only for the servers that it uses.
+// followLocal acts on what the test has done since it last waited for the host, before its frames are sent. A server
+// starts when it is first dialed, so a test pays only for the servers that it uses.
 func (c *cluster) followLocal(n *node) {
 	l := c.run.Local
 	if !n.isTest() || !c.run.hasLocal(n) {

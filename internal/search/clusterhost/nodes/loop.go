@@ -76,7 +76,8 @@ func (l *loop) extendsForLoad() bool {
 	return true
 }
 
-// nextStep begins a step of the run: a window, or an action of the host.
+// nextStep begins a step of the run: a window (an interval of virtual time in which nodes run), or an action of the
+// host.
 //
 // A choice.Follower may switch to a new seed between two steps. explore.Moments uses this to replay a failing run up to
 // some moment, and to draw the rest anew. The processes of nodes cannot call the chooser, so they get the new seed

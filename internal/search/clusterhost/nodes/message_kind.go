@@ -13,7 +13,7 @@ import (
 )
 
 // A messageKind is what similar messages have in common, without their ids and values: "GET /orders/*". It is part of
-// the keys of choices, so a change makes failure files lose their aimed faults.
+// the keys of choices, so after a change, stored failure files would lose the faults that follow a certain message.
 type messageKind string
 
 const (

@@ -36,7 +36,7 @@ type node struct {
 
 	outputBegins   int64         // outputBegins is the offset of the output of the latest process.
 	outputRecorded int64         // outputRecorded is the offset up to which the trace has the output.
-	woke           int64         // woke is when its latest window began.
+	woke           int64         // woke is when its latest window (interval of virtual time to run) began.
 	crash          *records.Node // crash records its first panic, fatal error or data race, if it had one.
 
 	process *process        // process is nil while no program runs.

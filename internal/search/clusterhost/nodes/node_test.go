@@ -16,7 +16,7 @@ func TestAProcessIsGivenOnlyItsOwnDelays(t *testing.T) {
 	require.Empty(t, tagged(all, 2))
 }
 
-func TestOnlyServersOfOneDatabaseHaveServerTraffic(t *testing.T) {
+func TestIsServerTrafficOnlyBetweenServersOfOneDatabase(t *testing.T) {
 	installed := func(kind control.GuestKind, program string) *node {
 		return &node{program: control.Request{Guest: &control.Guest{Kind: kind}, Program: program}}
 	}

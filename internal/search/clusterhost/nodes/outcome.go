@@ -49,7 +49,7 @@ func (o *outcome) addChosenFault(kind string, n *node, at int64, text string) *o
 	return fault
 }
 
-// readLog reads what the assertions of a node have reported in its latest window. A broken assertion ends the run.
+// readLog reads what the assertions of a node have reported since the previous call. A broken assertion ends the run.
 func (o *outcome) readLog(n *node) {
 	reports, err := n.process.log.Read()
 	o.fail(err)

@@ -18,7 +18,8 @@ import (
 )
 
 // record stores what the host sees of a run as events of package trace, so that package timeline can draw it like a run
-// of the simulator. It is nil unless the run is described, and its methods then do nothing.
+// of the simulator. It is nil unless overlay.Run.Describe asks for the details of the run, and its methods then do
+// nothing.
 type record struct {
 	clock    *eventqueue.Queue
 	net      *network.Network
@@ -32,7 +33,7 @@ type record struct {
 	eventsAtEnd int
 }
 
-// window is a step in which a node ran.
+// window is an interval of virtual time in which a node ran, with its step of the run.
 type window struct {
 	step        uint64
 	from, until time.Duration

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAPointBelongsToTheNearestWindow(t *testing.T) {
+func TestStepAtReturnsTheStepNearestToATime(t *testing.T) {
 	windows := []window{{3, 10, 20}, {70, 1000, 1010}}
 	for at, want := range map[time.Duration]uint64{0: 3, 15: 3, 22: 3, 998: 70, 1005: 70, 1012: 70} {
 		require.Equal(t, want, stepAt(windows, at), at)

@@ -30,7 +30,7 @@ func isReplyKind(kind string) bool {
 }
 
 // impliesReplies reports whether cuts, slow links and pauses also hit single replies. They do for installed servers and
-// ready workloads. Other tests may rely on the narrower bounds of those kinds.
+// the built-in workloads of sim/cluster. Other tests may rely on the narrower bounds of those kinds.
 func (in *injector) impliesReplies() bool {
 	hasGuest := slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.guest != nil })
 	return in.disturbed.ofWorkload || hasGuest || in.run.hasSecondModel()

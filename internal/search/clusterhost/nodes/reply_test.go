@@ -142,7 +142,7 @@ func TestOnlyInstalledServersRunAfterTheTest(t *testing.T) {
 	require.Equal(t, []bool{false, true}, []bool{db.Paused, app.Paused})
 }
 
-func TestRepliesOfSparedNodesHaveNoFaults(t *testing.T) {
+func TestRepliesOfNodesNotChosenForFaultsHaveNoFaults(t *testing.T) {
 	for _, kind := range []string{lostReply, stalledReply, pausedReader} {
 		c, a, b := threeServers(firstOf{">test ", 1})
 		require.NoError(t, c.injector.disturb([]string{kind}))
@@ -188,7 +188,7 @@ func TestRequestsOfAnyProtocolAreClassified(t *testing.T) {
 	}
 }
 
-func TestOnlyTheSetupOfRedisStallsAsOftenDuringAnotherDelay(t *testing.T) {
+func TestAnotherDelayMakesHandshakeStallsRarerExceptForRedis(t *testing.T) {
 	for server, rarer := range map[control.GuestKind]uint64{control.Redis: 1, control.Postgres: whileDelayed} {
 		r := reply{frame: frame{Kind: shm.FrameData}, server: &node{}, class: dbwire.Handshake}
 		r.server.program.Guest = &control.Guest{Kind: server}

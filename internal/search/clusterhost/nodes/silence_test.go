@@ -22,7 +22,7 @@ func silentFor(c *rig, tick time.Duration) time.Duration {
 	return c.clock.Passed()
 }
 
-func TestAWaitIsLimitedByItsCost(t *testing.T) {
+func TestTheWaitOfASilentTestIsLimitedByTheHostsSteps(t *testing.T) {
 	for tick, want := range map[time.Duration]time.Duration{
 		time.Millisecond: 13 * time.Minute, 100 * time.Millisecond: 343 * time.Minute, time.Hour: maxSilence,
 	} {

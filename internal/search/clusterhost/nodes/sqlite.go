@@ -29,7 +29,7 @@ func (r *Run) hasSQLite() bool {
 	return r.Local != nil && slices.ContainsFunc(r.Local.servers, LocalServer.IsSQLite)
 }
 
-// useSQLite reads, saves, restores or shifts the service's SQLite file, as a test has requested.
+// useSQLite reads, saves or restores the service's SQLite file, or advances its next rowids, as a test has requested.
 func (h *controller) useSQLite(n *node, r control.Request) (reply control.Reply, err error) {
 	if n.sqlite == nil || h.c.roster.named(n.sqlite.service) == nil {
 		return reply, errors.New("no service has a file of SQLite")

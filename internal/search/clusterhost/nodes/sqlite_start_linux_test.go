@@ -39,7 +39,7 @@ func TestASetupLosesNoFileOfTheUser(t *testing.T) {
 	}
 }
 
-func TestASymlinkedDatabaseKeepsItsLog(t *testing.T) {
+func TestASymlinkedDatabaseIsReadWithItsWAL(t *testing.T) {
 	need.Program(t, "sqlite3")
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.Symlink("real.db", "app.db"))

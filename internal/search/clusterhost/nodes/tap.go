@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// A Tap stands between the nodes of a Service and the network. It belongs to one run.
+// A Tap intercepts frames between the nodes of a Service and the network. It belongs to one run.
 type Tap interface {
 	// Take gets each frame that a node sends to another. It passes it on by calling send, now or in a later event.
 	Take(p Packet, send func(network.Frame))

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	patience = 20 // real seconds that a node may take to finish its window before it is killed
+	patience = 20 // real seconds that a node may take for one window of virtual time before it is killed
 	// busyTime is the CPU time that a program must use within patience to count as computing. The Go runtime itself
 	// uses a little while all goroutines wait.
 	busyTime = patience * time.Second / 20

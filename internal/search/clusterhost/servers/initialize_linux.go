@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/guest"
 )
 
-// A test may draw new names or passwords in each run, so only an initialization that recurs gets a snapshot.
+// An initialization is what an image's entry point does to a new database, such as creating logins. A test may draw new
+// names or passwords in each run, so only an initialization that recurs gets a snapshot of its files.
 const (
 	snapshotAt      = 3 // the snapshot is made at this use of an initialization
 	maxSnapshots    = 16

@@ -71,7 +71,7 @@ var formatSettings = []string{"innodb_page_size", "lower_case_table_names", "inn
 func (p mysqlEngine) Migrated(
 	ctx context.Context, args []string, r migrate.Reader, sources []control.Migration,
 ) (*guest.Snapshot, error) {
-	migrations, err := migrate.Reader{Folder: r.Folder, Split: migrate.ForMySQL}.Read(sources) // without SecondModel
+	migrations, err := migrate.Reader{Folder: r.Folder, Split: migrate.ForMySQL}.Read(sources) // ignores r.SecondModel
 	if err != nil {
 		return nil, err
 	}

@@ -43,7 +43,8 @@ type Search struct {
 
 	Unwritten []findings.Kept `json:"unwritten,omitempty"` // see search.Result
 	Flags     Flags           `json:"flags,omitzero"`
-	// Samples has what the search has seen of each file's messages. A file of an earlier search lacks that.
+	// Samples has, for each file, the messages of the runs that had its failure in this search. It is missing for a
+	// file that an earlier search wrote.
 	Samples map[string]verdict.Samples `json:"samples,omitempty"`
 }
 
@@ -136,7 +137,7 @@ func Add(kept findings.Kept, samples verdict.Samples, home, reason string) (list
 		file.Config = settings.Config{Samples: samples}.AddTo(file.Config)
 		return file
 	}
-	// An earlier call may have copied the file, and added samples.
+	// An earlier call of Add may have copied the file, and added samples.
 	if old, err := explore.ReadFile(path); err == nil &&
 		reflect.DeepEqual(old, withSamples(kept.File, settings.Read(old.Config).Samples)) {
 		kept.File = old

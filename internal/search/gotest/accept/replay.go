@@ -51,8 +51,8 @@ type Replay struct {
 	search.Measured
 }
 
-// Replay replays a file of a suite. A file that only other commands can replay is taken to have its failure.
-// seen has the samples of the last search.
+// Replay replays a failure file. If only another command can replay the file, Replay assumes that it still fails. seen
+// has the messages that the failure had in the last search.
 func (r *Replayer) Replay(
 	ctx context.Context, suite search.Suite, kept findings.Kept, seen verdict.Samples,
 ) (Replay, error) {

@@ -32,7 +32,8 @@ func LosesSlot(r overlay.Result) bool {
 	return false
 }
 
-// undoes reports whether a visit is the opposite of an earlier one, by the same goroutine on the same channel.
+// undoes reports whether a visit (a recorded channel operation) is the opposite of an earlier one, by the same
+// goroutine on the same channel.
 func undoes(v, earlier shm.Visit) bool {
 	return v.Goroutine == earlier.Goroutine && v.Object == earlier.Object && v.Buffer != shm.NoBuffer &&
 		v.Buffer != earlier.Buffer

@@ -71,7 +71,7 @@ func TestReportsHaveTheLastOutputOfNodes(t *testing.T) {
 	require.Contains(t, text, "last output of its nodes:\n  a after 3s: ready\nall output: x.log\n")
 }
 
-func TestAnUndescribedFailureSaysNothingAboutDelays(t *testing.T) {
+func TestReportOmitsDelaysIfAnInterruptPreventedRecordingThem(t *testing.T) {
 	require.Contains(t, Finding{File: "f.json"}.Text(), "no goroutine has to be delayed")
 	require.NotContains(t, Finding{File: "f.json", Undescribed: true}.Text(), "delayed")
 }

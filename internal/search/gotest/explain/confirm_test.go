@@ -147,7 +147,7 @@ func TestNoSleepForWhatHappensWhenAFunctionReturns(t *testing.T) {
 	}
 }
 
-func TestFailuresThatAreNotReducedAreNotTriedNatively(t *testing.T) {
+func TestUnshrunkFailuresAreNotTriedWithPlainGoTest(t *testing.T) {
 	a := narrative.Narrative{Run: overlay.Result{Delays: make([]overlay.Taken, maxPlaces+1)}}
 	err := cannotConfirm(run.Test{}, a, &explore.Failure{})
 	require.EqualError(t, err, "goroutines are delayed at 21 places, more than 20")
@@ -177,7 +177,7 @@ func TestPausesImposeTheOrderOfTheFailingRun(t *testing.T) {
 	require.Equal(t, "a sleep of 20ms at cache.go:52", sleeps(sleeping(scheduled(pauses, map[int]bool{3: true}))))
 }
 
-func TestSleepsSurroundThePassOfTheDelay(t *testing.T) {
+func TestSleepsAlsoCoverLoopIterationsNearTheDelayedOne(t *testing.T) {
 	at := gotest.Place{File: "a.go", Line: 1}
 	for want, p := range map[string]pause{
 		"a.go:1":                     {pass: 19, length: nativeSleep},
@@ -322,7 +322,7 @@ func TestTheClearestExplanationIsShown(t *testing.T) {
 	require.True(t, Explanation{Narrative: delayedAt(1)}.clear(), "plain go test cannot run clusters, for example")
 }
 
-func TestPinpointingEndsInTime(t *testing.T) {
+func TestNarrowingDelaysToOneLineKeepsItsTimeLimit(t *testing.T) {
 	file := explore.File{Choices: explore.Choices{"stall g1 0": 1}}
 	s := shrinker{cause: &explore.Failure{}, until: time.Now().Add(-time.Second)}
 	require.Equal(t, file, s.pinpoint(t.Context(), file))

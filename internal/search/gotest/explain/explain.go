@@ -35,7 +35,8 @@ type Explainer struct {
 // MinShrinkRuns is the value of explore.Shrinking.MinRuns for a Go test, where each run is a process.
 const MinShrinkRuns = 100
 
-// Explanation is a failure that was reduced.
+// Explanation is a failure that was reduced (shrunk). A "program" in this file is a set of concurrent calls that
+// ops.Check has generated.
 type Explanation struct {
 	Test      run.Test // restricted to a single program if a program has failed
 	Cause     *explore.Failure
@@ -87,7 +88,7 @@ func (x Explainer) Explain(
 	return best, err
 }
 
-// reduce shrinks a failing run, moves its delays to lines of the program, and tries them with plain go test.
+// reduce shrinks a failing run, moves its delays to lines of the code under test, and tries them with plain go test.
 func (x Explainer) reduce(
 	ctx context.Context, t run.Test, found explore.Found, limit time.Duration,
 ) (Explanation, error) {

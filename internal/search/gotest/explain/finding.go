@@ -23,7 +23,8 @@ type Finding struct {
 	Also    []string `json:"also,omitempty"`    // other tests of the package that fail in the same way
 	// Neighbors has the other tests that must run in the same process, before the test or beside it.
 	Neighbors []string `json:"neighbors,omitempty"`
-	// AlsoWrong has the tables and columns in which the same statements of a group leave wrong data in other runs.
+	// AlsoWrong has the tables and columns in which the same statements of a group of requests leave wrong data in
+	// other runs.
 	AlsoWrong []string `json:"also_wrong,omitempty"`
 	// Title replaces the name of the test and the kind for a group of windtunnel races. Curl is a script that sends the
 	// requests of that group to a real server.
@@ -47,7 +48,8 @@ type Finding struct {
 	Messages *Messages `json:"messages,omitempty"`
 	// OtherValues reports that the failure differs from an accepted one only in the values of its message.
 	OtherValues bool `json:"other_values,omitempty"`
-	// Samples shows which values have varied in the search, if the failure is not accepted.
+	// Samples has the messages of the search's runs with this failure, which show the values that vary. It is set only
+	// if the failure is not accepted.
 	Samples verdict.Samples `json:"-"`
 	// Delays make the test fail. If the failure needs no delay, PassesWith has a delay that makes the test pass, if
 	// one was found.
@@ -73,7 +75,7 @@ type Finding struct {
 	// Native is the result of plain go test. It is nil if plain go test was not tried, and NotTried then says why.
 	Native   *Confirmation `json:"native,omitempty"`
 	NotTried string        `json:"not_tried,omitempty"`
-	// Loop is set if the failure occurred without the simulation: in the plain run, or in the loop of --flaky.
+	// Loop is set if the failure occurred without the simulation: in the plain run, or while --flaky repeated go test.
 	Loop *Looped `json:"loop,omitempty"`
 	// Plain is the failing program of ops.Check, written as a plain Go test. If it is nil, NotWritten says why.
 	Plain      *PlainTest `json:"plain,omitempty"`
@@ -124,7 +126,7 @@ func (f Finding) Counts() bool { return f.Accepted == "" && f.Note == "" }
 func (f Finding) HasCluster() bool { return f.hasNodes || len(f.Machines) > 0 || f.Statements != nil }
 
 // Evidence names the sleep or timeout in the test's own code on which a shrunk failure depends, if there is one. That
-// does not say whose bug it is: a test that sleeps may also see an operation of the product half done.
+// does not show that the bug is in the test: a test that sleeps may also see an operation of the product half done.
 func (f Finding) Evidence() string {
 	if f.Kind != Timing || f.Remark != "" || f.HasCluster() || f.ownTimer.File == "" {
 		return ""
@@ -304,7 +306,7 @@ func (f Finding) variables() string {
 	return "its files have variables in the place of secrets: set " + strings.Join(names, ", ")
 }
 
-// AsPosted returns the finding for Markdown, JUnit and annotations.
+// AsPosted returns the finding as CI publishes it in Markdown, JUnit and annotations: with the message in Posted.
 func (f Finding) AsPosted() Finding {
 	f.Message = cmp.Or(f.Posted, f.Message)
 	return f

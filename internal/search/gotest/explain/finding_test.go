@@ -69,7 +69,7 @@ replay: windtunnel test --replay x.json
 `, finding.Text())
 }
 
-func TestCrashIsOfTheTestOnlyIfNoDelayInTheProductCausesIt(t *testing.T) {
+func TestCrashIsBlamedOnTheTestOnlyIfNoDelayInTheProductCausesIt(t *testing.T) {
 	calledFrom := func(file string) narrative.Delay {
 		callers := []narrative.Caller{{Place: gotest.Place{File: file}}}
 		return narrative.Delay{Origin: narrative.Dependency, Callers: callers}

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// Looped describes the loop of plain go test in which a failure occurred.
+// Looped describes a failure that occurred while plain go test ran a test again and again. That repetition is the loop,
+// and each run of the test in it is a round.
 type Looped struct {
 	Command   string `json:"command"`
 	Processes int    `json:"processes"` // how many processes have run the command side by side

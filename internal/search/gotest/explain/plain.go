@@ -26,7 +26,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// PlainTest is a Go test that shows the failure of a program without package sim/ops.
+// PlainTest is a Go test that shows the failure of a program (a set of concurrent calls that ops.Check has generated),
+// and does not import package sim/ops.
 type PlainTest struct {
 	File   string         `json:"file"`
 	Sleeps []gotest.Place `json:"sleeps,omitempty"` // The program needs a sleep at these places.

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// triesOfProgram is the number of processes that try the simpler programs.
+// triesOfProgram is the number of processes that try the simpler variants of a failing program. A program is a set of
+// concurrent calls that ops.Check has generated.
 const triesOfProgram = 3
 
 // reduceProgram returns the test that runs only the simplest program with the same failure, and the failing run. It is

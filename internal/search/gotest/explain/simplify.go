@@ -114,7 +114,7 @@ func anomalyEnd(o explore.Outcome) (end time.Duration) {
 	return end
 }
 
-// untilAnomaly returns the choices up to the anomalyEnd of a described run.
+// untilAnomaly returns the choices that a run has made up to its anomalyEnd. The run must have recorded its trace.
 func untilAnomaly(o explore.Outcome, choices explore.Choices) explore.Choices {
 	earlier, end := maps.Clone(choices), anomalyEnd(o)
 	for _, c := range o.Choices {
@@ -216,7 +216,7 @@ func (s shrinker) replay(
 	ctx context.Context, file explore.File, choices explore.Choices,
 ) (explore.File, *explore.Failure, bool) {
 	var outcome explore.Outcome
-	// Try an undescribed run first: most attempts pass, and only undescribed runs can use the run server.
+	// Try a run that records no stacks or trace first: most attempts pass, and only such runs can use the run server.
 	for _, described := range []bool{false, true} {
 		outcome = s.test.Scenario(ctx).Body(choice.NewReplayer(choices, nil), described)
 		if !s.test.Same(outcome.Failure, s.cause) {

@@ -38,8 +38,8 @@ type statements struct {
 	function  *ast.BlockStmt // the function body around the line
 }
 
-// sleepVariable begins the names of the variables in the environment that control sleeps. Each has three numbers:
-// the length in milliseconds, how many passes do not sleep, and how many then do.
+// sleepVariable is the prefix of the environment variables that control sleeps. Each has three numbers: the length in
+// milliseconds, how many passes through the line do not sleep, and how many then do.
 const sleepVariable = "WINDTUNNEL_SLEEP_"
 
 // collectVariable is set in the environment if each sleep begins with garbage collections. A single collection would

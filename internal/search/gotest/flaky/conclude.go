@@ -76,7 +76,7 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 // account returns how the simulated runs and the runs of the plain go test loop have ended.
 func (ts *targetSearch) account() account.Account { return ts.result.Account().Plus(ts.otherRuns()) }
 
-// otherRuns returns the runs of the loop, and what neither they nor the simulation have checked.
+// otherRuns returns the runs of the plain go test loop, and what neither they nor the simulation have checked.
 func (ts *targetSearch) otherRuns() account.Account {
 	a := ts.loop.account()
 	if a.Passed == 0 {

@@ -56,7 +56,7 @@ func eventOf(line string) (e event, ok bool) {
 	return e, ok
 }
 
-// maxClues is the number of clues that are kept for each test.
+// maxClues is the number of clues (lines at which a log shows that a test may have failed) that are kept for each test.
 const maxClues = 1000
 
 // parseLog returns the innermost tests that have failed in the output of go test, with or without -v and -json.

@@ -211,7 +211,7 @@ func TestUselessLogsAreRefusedWithTheCause(t *testing.T) {
 	require.ErrorContains(t, err, "larger than 256 MiB")
 }
 
-func TestFailuresOfALogThatAreNoTestsAreNotSearched(t *testing.T) {
+func TestLoggedFailuresOutsideOfTestsAreNotSearched(t *testing.T) {
 	targets, err := targetsIn(t, "--- FAIL: TestA (0.00s)\n--- FAIL: FuzzB (0.00s)\n    --- FAIL: FuzzB/0 (0.00s)\n"+
 		"FAIL\tex/a\t0.01s\nboom\nFAIL\tex/b\t0.01s\nok  \tex/c\t0.01s\n")
 	require.NoError(t, err)

@@ -20,17 +20,18 @@ import (
 )
 
 const (
-	// firstLoopFor is the time of the loop before the simulation is built. That build usually takes longer.
+	// firstLoopFor is how long the loop, which repeats the test with plain go test, runs before the simulation is
+	// built. That build usually takes longer.
 	firstLoopFor = 8 * time.Second
 	turnFor      = time.Second // how long one variant runs before the next variant gets a turn
-	// The time limit of a process is firstLimit plus what its rounds have taken before. After a timeout, lastLimit
-	// replaces firstLimit; it outlasts the usual timeouts of tests.
+	// The time limit of a process is firstLimit plus what its rounds (repetitions of the test) have taken before. After
+	// a timeout, lastLimit replaces firstLimit; it outlasts the usual timeouts of tests.
 	firstLimit, lastLimit = 12 * time.Second, 45 * time.Second
 	maxTimeouts           = 3 // This many timeouts end the loop.
 )
 
-// A looper runs the loop of plain go test for one target, in several variants. Its zero value has no variants, and does
-// nothing.
+// A looper runs the loop of plain go test for one target, in several variants, such as under load or with the race
+// detector. Its zero value has no variants, and does nothing.
 type looper struct {
 	target   Target
 	config   search.Config

@@ -21,7 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// open finds the packages that have the target, and adds their variants. It builds nothing. Call close after it.
+// open finds the packages that have the target test, and adds their variants: the ways in which the loop repeats the
+// test with plain go test. It builds nothing. Call close after it.
 func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 	c := l.config
 	if c.With.IsSet() {

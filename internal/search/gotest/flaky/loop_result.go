@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// maxLoopOutput is the number of output lines of a failing round that a report shows.
+// maxLoopOutput is the number of output lines of a failing round that a report shows. A round is one run of the test in
+// the loop that repeats it with plain go test.
 const maxLoopOutput = 60
 
 // addTo adds the failures of the loop to the result of the simulation. A failure that the simulation has also found
@@ -43,8 +44,8 @@ func (l *looper) addTo(r *search.Result) {
 	}
 }
 
-// isReportedAs reports whether a finding of the simulation stands for the sighting. An accepted finding never does,
-// because the loop has left out the accepted failures.
+// isReportedAs reports whether a finding of the simulation stands for the sighting, which is a failure of the loop. An
+// accepted finding never does, because the loop has left out the accepted failures.
 func (s sighting) isReportedAs(f explain.Finding) bool {
 	return f.Accepted == "" && targetOf(s.finding()).matches(f)
 }

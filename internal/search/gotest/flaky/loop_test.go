@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestProcessesFitTheTest(t *testing.T) {
+func TestProcessCountDependsOnLoadAndOnHowMuchTheTestSleeps(t *testing.T) {
 	computes := &loop.Ended{Took: time.Second, CPU: time.Second}
 	sleeps := &loop.Ended{Took: time.Second, CPU: time.Millisecond}
 	for want, v := range map[int]variant{
@@ -31,7 +31,7 @@ func TestProcessesFitTheTest(t *testing.T) {
 	}
 }
 
-func TestLoopThatChecksNothingIsNotTried(t *testing.T) {
+func TestLoopInWhichTheTestNeverCompletesIsReportedAsNotTried(t *testing.T) {
 	for want, e := range map[string]loop.Ended{
 		"skips itself": {Skipped: []string{"TestA"}}, "does not run": {}, "take longer": {Took: time.Minute},
 	} {

@@ -76,7 +76,8 @@ func stagesOf(t Target, c search.Config) (stages []stage) {
 	return stages
 }
 
-// A phase is a part of the search of a target.
+// A phase is a part of the search of a target (a flaky test). Simulated searches take turns with the loop, which
+// repeats the test with plain go test.
 type phase int
 
 // The phases, in their order.

@@ -103,7 +103,8 @@ func (t Target) isWanted(f explain.Finding) bool {
 	return t.matches(f) && (t.logged || f.Accepted == "") || len(t.clues) == 0 && f.Accepted == ""
 }
 
-// A targetSearch is the search of one target.
+// A targetSearch is the search of one target. It runs stages, which are kinds of simulated search, and the loop, which
+// repeats the test with plain go test. The target's clues are the lines and messages of the wanted failure.
 type targetSearch struct {
 	Target   // If no log gives the target clues, it gets the clues of the loop's failure.
 	loop     looper

@@ -146,7 +146,7 @@ func passing(runs int) []search.Searchable {
 	return []search.Searchable{{Test: "TestA", Runs: runs, Account: account.Account{Started: runs, Passed: runs}}}
 }
 
-func TestDoubtOfOneStageIsNoSuccess(t *testing.T) {
+func TestSearchDoesNotPassIfOneStageCannotTell(t *testing.T) {
 	r, err := searchWith(t.Context(), silent, Options{}, []Target{{Test: "TestA"}},
 		func(c search.Config) (search.Result, error) {
 			tests := passing(5)

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
 )
 
-// company says what runs beside the test in a variant of the loop.
+// company says what runs beside the test in a variant of the loop, which repeats the test with plain go test.
 type company string
 
 const (
@@ -17,7 +17,7 @@ const (
 	inPackage company = " beside the other tests of its package"
 )
 
-// A variant is one way to run the loop.
+// A variant is one way to run the loop. Each run of the test in a process is a round.
 type variant struct {
 	binary  *plainBinary
 	company company

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// A Sighting is a failure of the loop, with what is known about its conditions.
+// A Sighting is a failure of the loop, with what is known about its conditions. The loop starts plain test processes,
+// each of which runs the test for several rounds.
 type Sighting struct {
 	Ended
 	Mode Mode          // the mode in which Rate was measured

@@ -20,7 +20,7 @@ import (
 
 const recordVersion = 1
 
-// Record is what a failure file keeps of the loop, in place of a schedule.
+// Record is what a failure file keeps, in place of a schedule, if the failure occurred in a loop of plain go test.
 type Record struct {
 	Version int `json:"version"`
 	Mode

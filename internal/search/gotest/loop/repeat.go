@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Ended is a process that has ended.
+// Ended is a process that has ended. It has run the test once or several times; each time is a round.
 type Ended struct {
 	Passed  int              // the rounds in which the test has passed, before any failure
 	Skipped []string         // the tests and subtests that have skipped themselves

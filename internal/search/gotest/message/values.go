@@ -23,8 +23,8 @@ var (
 	keyword = regexp.MustCompile(`^(true|false|nil|null)$`)
 )
 
-// Values returns the values that Phrases leaves out: numbers, names with digits, booleans, nil, and quoted words of the
-// program. Paths are no values, and neither is what ofMachine matches.
+// Values returns the values that Phrases leaves out: numbers, names with digits, booleans, nil, and quoted words that
+// occur in the test binary. Paths do not count as values, and neither does what ofMachine matches.
 func (v *Vocabulary) Values(text string) Values {
 	text = ofRuntime.ReplaceAllString(text[:min(len(text), maxMessage)], "")
 	slots := map[string][]string{}

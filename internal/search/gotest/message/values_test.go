@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestOnlyAValueThatNeverVariedMustStay(t *testing.T) {
+func TestMessagesMatchIfTheyDifferOnlyInValuesThatVariedBefore(t *testing.T) {
 	testify := func(at, actual string) string {
 		return "Error Trace:\t" + at + "\nError:      \tNot equal:\nexpected: 2\nactual  : " + actual + "\nTest:\tTestA"
 	}

@@ -40,8 +40,8 @@ func markEssential(steps []Step) []Step {
 	return steps
 }
 
-// Essentials returns the essential steps of a test with short names and notes. A step names its function only if its
-// goroutine was in a different function before.
+// Essentials returns the essential steps of a test, which are those that the short form of a report shows, with short
+// names and notes. A step names its function only if its goroutine was in a different function before.
 func Essentials(steps []Step, test string) (short []Step) {
 	functions := map[string]string{}
 	for _, s := range steps {

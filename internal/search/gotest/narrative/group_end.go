@@ -41,7 +41,7 @@ func (t narrator) withStartLines(r overlay.Result) overlay.Result {
 }
 
 // startOf returns the stack of the last operation before a goroutine was started, from the line of the program on. It
-// is nil if the run has no log.
+// is nil if the run has no log of its operations.
 func (t narrator) startOf(r overlay.Result, goroutine uint32) []overlay.Frame {
 	started := slices.IndexFunc(r.Operations, func(o shm.Operation) bool {
 		return o.Action == shm.IsWoken && o.Goroutine == goroutine

@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// Points returns the points of a described run in the order in which their operations took place. They share their
-// stacks, which must not be changed.
+// Points returns the points of a run with overlay.Run.Describe set, in the order in which their operations took place.
+// They share their stacks, which must not be changed.
 func Points(r overlay.Result) []overlay.Taken {
 	operations, stacks := operationsOf(r)
 	var points []overlay.Taken
@@ -31,7 +31,8 @@ func PointsBeforeFailure(r overlay.Result) []overlay.Taken {
 	return points
 }
 
-// FailingGoroutines returns the goroutines of a run with a log that have failed a check, in that order.
+// FailingGoroutines returns the goroutines that have failed a check, in the order of their failures. The run must have
+// logged its operations.
 func FailingGoroutines(r overlay.Result) (goroutines []uint32) {
 	for _, point := range Points(r) {
 		if !slices.Contains(goroutines, point.Goroutine) && failsCheck(point.Stack) {

@@ -50,7 +50,7 @@ type Statement struct {
 	message string // the failure's message; set only if the report shows the statement
 }
 
-// statements selects the statements of a described run that has failed. It is nil if there are none.
+// statements selects the statements of a failed run that had overlay.Run.Describe set. It is nil if there are none.
 func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 	d := deliveriesOf(r.Trace)
 	all := transactionsBefore(f.At, r.Guests, d)
@@ -271,7 +271,7 @@ func clientNames(all []*dbwire.Transaction) map[moment]string {
 	return names
 }
 
-// statementEvents returns all statements of a described run as trace events of their servers. The statements that the
+// statementEvents returns all recorded statements of a run as trace events of their servers. The statements that the
 // report of the failure f shows are marked as relevant, and an event for their anomaly follows them. f is nil if the
 // run has passed.
 func (t narrator) statementEvents(r overlay.Result, f *explore.Failure) (events []trace.Event) {

@@ -84,8 +84,8 @@ func wire(kind, body string) string {
 }
 
 // pooledRun returns a run that is described by lines such as "1 UPDATE ...". Each line has the number of a goroutine of
-// app, and a statement that affects one row. The statements alternate between two connections that were opened while
-// reports were muted.
+// app, and a statement that affects one row. The statements alternate between two connections whose opening reports do
+// not show.
 func pooledRun(lines ...string) overlay.Result {
 	g, r := overlay.Guest{Node: "db", Protocol: "postgres"}, overlay.Result{}
 	exchange := func(s overlay.Segment, request, reply string) {
@@ -109,7 +109,7 @@ func pooledRun(lines ...string) overlay.Result {
 	return r
 }
 
-func TestAReportAndItsTimelineShowBothSidesInTheNamedTable(t *testing.T) {
+func TestReportShowsBothRacingClientsOfTheTableThatTheFailureNames(t *testing.T) {
 	r := pooledRun("1 SELECT * FROM users", "2 SELECT * FROM users", "1 UPDATE users SET seen = 1",
 		"2 UPDATE users SET seen = 2", "1 SELECT v FROM stock", "2 SELECT v FROM stock", "2 UPDATE stock SET v = 1",
 		"1 UPDATE stock SET v = 1")

@@ -20,7 +20,7 @@ type Step struct {
 	Goroutine string `json:"goroutine"`
 	gotest.Place
 	Function string `json:"function,omitempty"`
-	// Of the code that performs the operation, which may be a wrapper that the line calls.
+	// Origin says whose code performs the operation. That code may be a wrapper that the line calls.
 	Origin Origin   `json:"origin,omitempty"`
 	Mark   Mark     `json:"mark,omitempty"`
 	Notes  []string `json:"notes,omitempty"` // the function of the line, and what happens there: "woken by worker"

@@ -51,7 +51,7 @@ func listed(steps []Step) (lines []string) {
 }
 
 // The reader never continues in the failing run, so only the passing run shows which lock it would have taken.
-func TestRivalIsFoundAmongTheStepsOfAPollingLibrary(t *testing.T) {
+func TestOvertakingOperationIsFoundAmongTheStepsOfAPollingLibrary(t *testing.T) {
 	const reader, poller, closer = 1, 2, 3
 	library := func(function string, line int) overlay.Frame {
 		return overlay.Frame{Function: "example.com/lib." + function, File: "/cache/lib@v1/lib.go", Line: line}
@@ -106,7 +106,7 @@ func TestASelectWithOneCaseShowsTheBranchThatItTook(t *testing.T) {
 	}
 }
 
-func TestTheTestsCodeThatLeadsToARivalIsShown(t *testing.T) {
+func TestTestCodeThatLeadsToAnOvertakingOperationIsShown(t *testing.T) {
 	const reader, handler, bystander, relay, closer = 1, 2, 3, 4, 5
 	inTest := func(line int) overlay.Frame {
 		return overlay.Frame{Function: "example.com/m/queue.handle", File: "/m/queue/q_test.go", Line: line}

@@ -16,7 +16,8 @@ import (
 // testNode is the node of the test itself.
 const testNode = "test"
 
-// Trace adds the trace and the choices of a described run of a test to its outcome.
+// Trace adds the trace and the choices of a run of a test to its outcome. The run must have had overlay.Run.Describe
+// set.
 func Trace(o *explore.Outcome, p gotest.Package, test string, r overlay.Result, v verdict.Verdict) {
 	t := narrator{p, test}
 	names := t.goroutines(r)

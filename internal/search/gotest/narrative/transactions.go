@@ -40,8 +40,8 @@ func deliveriesOf(events []trace.Event) deliveries {
 var probe = regexp.MustCompile(
 	`(?i)^(;|ping|select 1;?|info replication|sentinel master \S+|.* AS ` + dbwire.ProbeColumn + `.*|)$`)
 
-// transactionsOf returns the transactions of a server in the order in which they began. It omits those that were sent
-// while reports were muted.
+// transactionsOf returns the transactions of a server in the order in which they began. It omits those whose requests
+// were muted, that is, marked to be left out of reports.
 func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	log := dbwire.Log{Database: db.Of(g.Protocol), Server: g.Node, Isolation: g.Isolation}
 	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}

@@ -64,7 +64,7 @@ func TestADelayInAThinWrapperOrALoggerIsShownAtItsCaller(t *testing.T) {
 	}
 }
 
-func TestACaseThatIsOnlyEvaluatedIsNoStep(t *testing.T) {
+func TestASelectCaseThatIsEvaluatedButNotChosenIsNotReported(t *testing.T) {
 	n, at := inSource(t)
 	var s script
 	s.lock(shm.IsDelayed, 2, 1, at("(*Q).move", 4))

@@ -26,7 +26,7 @@ func TestTheLibraryNeedsNoModule(t *testing.T) {
 	require.Len(t, folders, len(library), "source.go in the root of the module must embed each one")
 }
 
-func TestOnlyDraftsLoseTheirConstraint(t *testing.T) {
+func TestBuildConstraintIsRemovedOnlyFromDraftTestFiles(t *testing.T) {
 	folder, draft := t.TempDir(), string(AsDraft([]byte("package a\n")))
 	files := map[string]string{"a_test.go": draft, "a.go": draft, "off_test.go": "//go:build ignore\n\npackage a\n"}
 	for name, text := range files {

@@ -14,7 +14,8 @@ import (
 
 // A big test has hundreds of harmless races, so one new delay per run seldom reaches a bug that needs two. A burst is a
 // run that reverses many races at once. If it exposes races that no quiet run (a run without delays) has, a later burst
-// repeats its delays and reverses the new races, too. Shrinking finds the few delays that a failure needs.
+// repeats its delays and reverses the new races, too. Shrinking finds the few delays that a failure needs. A site is
+// the call site of one of the two operations of a race.
 
 const (
 	minBigRaces    = 64  // A test is big if a quiet run has this many pairs of racing sites.
@@ -95,7 +96,7 @@ func (b *bursts) learn(p Plan, races []mutation) {
 	}
 }
 
-// stacksOf returns a stack for each site among the events of a described run.
+// stacksOf returns a stack for each site among the events of a run that has recorded its stacks.
 func stacksOf(r overlay.Result) map[Feature][]overlay.Frame {
 	events := map[[2]uint32][]overlay.Frame{}
 	for _, e := range r.Events {

@@ -15,8 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// A Corpus has the runs from which a search starts, by the name of their test. After a change of the code, an entry may
-// see other features than it lists, or none. Such a stale entry only wastes one run.
+// A Corpus has the runs from which a search starts, by the name of their test. Each entry lists its features: hashes of
+// what the run has seen, such as call sites and races. After a change of the code, an entry may see other features than
+// it lists, or none. Such a stale entry only wastes one run.
 type Corpus map[string][]Entry
 
 // An Entry is a run with the features that it is kept for.

@@ -7,8 +7,8 @@ import (
 )
 
 // OrderClass returns a hash that is the same for runs with equivalent orders (Mazurkiewicz traces): they differ only in
-// the order of operations that commute, such as those on different locks. If the run has not recorded all its visits,
-// the result is the hash of its exact order.
+// the order of operations that commute, such as those on different locks. If the run has not recorded all its
+// operations (Result.Visits), the result is the hash of its exact order.
 func OrderClass(r overlay.Result) (class uint64) {
 	if len(r.Visits) == 0 || len(r.Visits) == shm.MaxVisits || r.Nodes > 0 {
 		return r.Order

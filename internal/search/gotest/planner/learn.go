@@ -2,7 +2,8 @@ package planner
 
 import "github.com/windtunnel/windtunnel/sim/choice"
 
-// learn records the features and the mutations of r, which is the run with the index g.learned.
+// learn records the features and the mutations of r, which is the run with the index g.learned. A feature is something
+// that the run has seen, such as a race, and a mutation is a delay or a fault that a later run can add to its plan.
 func (g *Planner) learn(r *run) {
 	o, cost := r.observed, r.plan.cost()
 	if g.options.Bursts {
@@ -42,7 +43,7 @@ func (g *Planner) learn(r *run) {
 	}
 }
 
-// addCandidates offers the mutations of a run to the arms that add one change at a time.
+// addCandidates offers the mutations of a run to the arms (the ways to plan a run) that add one change at a time.
 func (g *Planner) addCandidates(r *run) {
 	o, cost := r.observed, r.plan.cost()
 	context, repeated := g.contextOf(r.plan, o.mutations), g.orders[o.order]

@@ -11,8 +11,8 @@ import (
 // on its stack. Most of its races are internal to the library. A race concerns the module only if several of the
 // module's goroutines use its object, such as the lock of a shared http.Transport.
 
-// libraryRaces returns a mutation for each line at which a goroutine of the standard library can be overtaken by
-// another goroutine.
+// libraryRaces returns a mutation (a delay for a later run to try) for each line at which a goroutine of the standard
+// library can be overtaken by another goroutine.
 func libraryRaces(p Plan, r overlay.Result) []mutation {
 	shared, weights := sharedObjects(r.Visits), map[Feature]float64{} // by site
 	for _, v := range r.Visits {
@@ -44,8 +44,8 @@ func libraryRaces(p Plan, r overlay.Result) []mutation {
 	return races
 }
 
-// librarySite returns the number that identifies the call site of a visit in the standard library. It is even, and the
-// numbers of the module's sites are odd.
+// librarySite returns the number that identifies the call site of a visit (a recorded operation) in the standard
+// library. It is even, and the numbers of the module's sites are odd.
 func librarySite(v shm.Visit) uint32 { return uint32(v.Inner) << 1 }
 
 // sharedObjects returns the objects within libraries that calls of the module use from more than one goroutine.

@@ -33,7 +33,7 @@ func TestTheStandardLibraryIsDelayedOnlyAtSharedObjects(t *testing.T) {
 	require.False(t, delayedIn(call(1, 1), unlock, call(1, 2))[9])
 }
 
-func TestOnlyPathsWithARaceGetDelays(t *testing.T) {
+func TestFileAccessesAreDelayedOnlyIfTheyRace(t *testing.T) {
 	folder, a, b := shm.PathObject("/d"), shm.PathObject("/d/a"), shm.PathObject("/d/b")
 	creates := []shm.Visit{
 		touch(1, 1, shm.Writes, a), touch(1, 1, shm.Signals, folder),

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Novelty says when the runs of a search had features that no earlier run had.
+// Novelty says when the runs of a search had features, such as call sites and races, that no earlier run had.
 type Novelty struct {
 	// New has the number of new features in run 1, in runs 2 to 3, in runs 4 to 7, and so on.
 	New []int `json:"new"`

@@ -37,7 +37,8 @@ type Observation struct {
 	stacks    map[Feature][]overlay.Frame // a stack for each site, if Plan.NeedsEvents is true
 }
 
-// A mutation is a delay or a fault that can be added to the plan of a run.
+// A mutation is a delay or a fault that can be added to the plan of a run. A delay is aimed at a call site, or at a
+// pair of call sites that race. A fault is aimed at a trigger, such as a message or a write.
 type mutation struct {
 	feature Feature // the pair, site or trigger
 	arm     arm
@@ -59,7 +60,7 @@ type mutation struct {
 	handoff      bool // one of its accesses waits for the other, such as a receive for a close
 }
 
-// A place is a point at which a goroutine can be delayed.
+// A place is a point at which a goroutine can be delayed. The visits of a run are its recorded operations.
 type place struct {
 	goroutine, point uint32
 	least            overlay.Kind // the shortest delay that lets the other goroutine overtake this goroutine

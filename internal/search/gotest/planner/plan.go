@@ -52,7 +52,7 @@ func (p Plan) depth() int { return len(p.Delays) + len(p.Aims) }
 // Blind reports whether the seed alone draws all delays and faults of the run.
 func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 && !p.Final() && len(p.Holds) == 0 }
 
-// Final reports whether the planner learns nothing from the run, which then need not record its visits.
+// Final reports whether the planner learns nothing from the run, which then need not record its operations.
 func (p Plan) Final() bool { return p.Targets != nil || p.Conditions != nil }
 
 // cost orders plans. The failure of a plan with a lower cost is easier to shrink, and its mutations are more exact.

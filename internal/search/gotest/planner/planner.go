@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// An arm is a way to plan a run, as in a multi-armed bandit: arms whose runs find new features get more runs.
+// An arm is a way to plan a run, as in a multi-armed bandit: arms whose runs find new features (call sites, races,
+// messages and the like) get more runs.
 type arm int
 
 const (

@@ -212,7 +212,7 @@ func countPlans(t *testing.T, toleratesTimeout bool) (dependency, deadline int) 
 	return dependency, deadline
 }
 
-func TestDependenciesAndDeadlinesTakeOnlyBlindRuns(t *testing.T) {
+func TestDependencyAndDeadlineDelaysReplaceOnlyRandomRuns(t *testing.T) {
 	dependency, deadline := countPlans(t, true)
 	require.InDelta(t, 16, dependency, 6)
 	require.InDelta(t, 8, deadline, 4)

@@ -14,7 +14,7 @@ import (
 // maxCandidates is the size of a pool. Beyond it, the half with the lowest priority is dropped.
 const maxCandidates = 4096
 
-// A candidate is a mutation of a run that has ended.
+// A candidate is a mutation of a run that has ended: a delay or a fault that a later run can add to that run's plan.
 type candidate struct {
 	mutation
 	parent Plan

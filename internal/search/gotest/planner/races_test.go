@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// touch returns a visit of an object by a goroutine, at a call site that no other visit has.
+// touch returns a visit (a recorded access) of an object by a goroutine, at a call site that no other visit has.
 func touch(goroutine, point uint32, access shm.Access, object uint64) shm.Visit {
 	return shm.Visit{Goroutine: goroutine, Point: point, Site: 100*goroutine + point, Access: access, Object: object}
 }
@@ -19,7 +19,7 @@ func wake(goroutine uint32, by uint64) shm.Visit {
 	return shm.Visit{Goroutine: goroutine, Access: shm.Wakes, Object: by}
 }
 
-func TestRacesAreConflictsWithoutACause(t *testing.T) {
+func TestConflictingAccessesRaceUnlessOneHappensBeforeTheOther(t *testing.T) {
 	write := func(goroutine uint32) shm.Visit { return touch(goroutine, 1, shm.Writes, 7) }
 	late := func(v shm.Visit, by time.Duration) shm.Visit { v.At = uint64(by); return v }
 	inLibrary := func(point uint32, object uint64) shm.Visit {

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-func TestEachOperationOfAStartIsTriedBeforeAnyIsRepeated(t *testing.T) {
+func TestEachStartupOperationGetsAFaultBeforeAnyGetsTwo(t *testing.T) {
 	kinds := []string{"crash", nodes.PowerCut}
 	plans := startPlans(1, []nodes.Trigger{
 		{Name: "a", Kinds: kinds, Operations: 5}, {Name: "b", Kinds: kinds, Operations: 5},

@@ -10,8 +10,9 @@ import (
 )
 
 // This file has the power schedule of the search, as fuzzers call it: which share of the runs an arm (a way to plan a
-// run; see planner.go) gets, and which of its mutations go first. The comments say why a weight is above or below 1.
-// The exact value is a heuristic, which `make bugs SET=hard` checks.
+// run; see planner.go) gets, and which of its mutations (a delay or a fault added to an earlier run) go first. A burst
+// is a run that adds many delays at once. The comments say why a weight is above or below 1. The exact value is a
+// heuristic, which `make bugs SET=hard` checks.
 
 // armWeights are the relative numbers of runs, before an arm's results are taken into account.
 var armWeights = [arms]float64{
@@ -106,8 +107,8 @@ var timingWeights = [...]float64{
 // anyway, so aimed runs prefer what is rare. The bound keeps hot loops from starving.
 func inverseFrequency(times int) float64 { return 1 / float64(min(times, 32)) }
 
-// proximity is 1 for a race right after the previous delay, and falls with the number of visits between them: the
-// state that a delay has brought about seldom lasts long.
+// proximity is 1 for a race right after the previous delay, and falls with the number of visits (recorded operations)
+// between them: the state that a delay has brought about seldom lasts long.
 func proximity(visits int32) float64 {
 	const halving = 12 // After this many visits, the proximity is one half.
 	return 1 / (1 + float64(max(visits, 0))/halving)

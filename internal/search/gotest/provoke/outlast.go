@@ -241,14 +241,14 @@ func (a attempt) with(kind overlay.Kind) planner.Plan {
 	return a.Plan
 }
 
-// line is a line of the module, with the number of points that the usual run has there.
+// line is a line of the module, with the number of points that the run without delays has there.
 type line struct {
 	overlay.Frame
 	points int
 	locks  bool // whether the line locks a mutex
 }
 
-// lines returns the lines of the module at which the usual run can be delayed, the latest first.
+// lines returns the lines of the module at which the run without delays can be delayed, the latest first.
 func (a Challenge) lines() (lines []line) {
 	index := map[overlay.Frame]int{}
 	for _, point := range slices.Backward(narrative.Points(a.Usual)) {

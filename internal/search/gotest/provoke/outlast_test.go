@@ -66,7 +66,7 @@ func TestChallengeRejectsASleepButNotAGenerousTimeout(t *testing.T) {
 	}
 }
 
-func TestTheLastPassOfManyIsDelayed(t *testing.T) {
+func TestTheLastOfManyExecutionsOfALineIsDelayed(t *testing.T) {
 	o := Challenge{
 		Planner: Planner{targets: []target{{Target: shm.Target{Kind: shm.Yield}, points: 500, place: "a.go:7"}}},
 		Try: func(p planner.Plan) (Trial, bool) {

@@ -22,9 +22,9 @@ import (
 // libraryPrefix stands for the folder of the standard library in a failure file.
 const libraryPrefix = "$GOROOT/src/"
 
-// AimsOf returns an aim for each delay of a described run. An aim records the source lines of a delay, so that they can
-// be found after an edit. ok is false if there are too many delays, or if a delay has no stack. For a cluster, AimsOf
-// returns the aims of the holds.
+// AimsOf returns an aim for each delay of a run that has recorded its stacks. An aim records the source lines of a
+// delay, so that they can be found after an edit. ok is false if there are too many delays, or if a delay has no stack.
+// For a cluster, AimsOf returns the aims of the holds.
 func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 	if r.Nodes > 0 {
 		return holdAimsOf(p, r.Faults)

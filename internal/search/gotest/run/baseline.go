@@ -316,7 +316,7 @@ func (t Test) Confirm(ctx context.Context, choices explore.Choices) (_ *explore.
 	}
 }
 
-// Trace runs the test with some choices, and records its visits.
+// Trace runs the test with some choices, and records its operations in Result.Visits.
 func (t Test) Trace(ctx context.Context, choices explore.Choices) (Result, error) {
 	return t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil), visits: true})
 }

@@ -163,8 +163,8 @@ func (t trial) failsAfterShortWorkload() bool {
 		(f.Who == "" || f.Who == nodes.TestName)
 }
 
-// withLongestWorkload repeats the run with workloads of full length, and notes a gap in what was checked if the failure
-// is gone.
+// withLongestWorkload repeats the run with workloads of full length. If the failure is gone, it notes that the run has
+// left something unchecked.
 func (t trial) withLongestWorkload() (trial, account.Outcome) {
 	t.options.fullLength = true
 	c, outcome := t.rerun()
@@ -175,8 +175,9 @@ func (t trial) withLongestWorkload() (trial, account.Outcome) {
 	return c, outcome
 }
 
-// mayBeRare reports whether a wrong result of a program may also occur at random, in rare sequential runs. The control
-// run for that takes seconds, so a test gets no further control runs once a wrong result is confirmed.
+// mayBeRare reports whether a wrong result of a program that ops.Check has generated may also occur at random, in rare
+// sequential runs. The control run for that takes seconds, so a test gets no further control runs once a wrong result
+// is confirmed.
 func (t trial) mayBeRare() bool {
 	confirmed := t.test.hasWrongResult
 	return t.Program != nil && t.Program.Kind == program.WrongResult && confirmed != nil && !confirmed.Load()

@@ -39,7 +39,7 @@ func TestAShortWorkloadExplainsOnlyFailuresOfTheTestItself(t *testing.T) {
 	require.False(t, after(true, explore.Failure{Who: "test", Kind: string(verdict.DataRace)}))
 }
 
-func TestALongerWorkloadThatPassesExcusesNothing(t *testing.T) {
+func TestFailureStaysInDoubtIfALongerWorkloadPasses(t *testing.T) {
 	h := funcHarness{start: func(_ overlay.Run, o Options) (r Result, _ error) {
 		r.Passed, r.short = o.fullLength, !o.fullLength
 		return r, nil
@@ -89,7 +89,7 @@ func TestBlockingInARunServerIsCheckedInANewProcess(t *testing.T) {
 	}
 }
 
-func TestAFailureInAServerThatHasStoppedIsNotForgotten(t *testing.T) {
+func TestFailureInAStoppedRunServerStaysInDoubt(t *testing.T) {
 	for _, inStart := range []bool{true, false} {
 		h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
 			if p.Sharing.NewProcess {
@@ -108,7 +108,7 @@ func TestAFailureInAServerThatHasStoppedIsNotForgotten(t *testing.T) {
 	}
 }
 
-func TestRealSocketsExcuseOnlyAFailureInMemory(t *testing.T) {
+func TestFailureWithOnlyOneKindOfSocketsIsSetAsideWithItsReason(t *testing.T) {
 	for failsWithReal, want := range map[bool]account.Reason{
 		false: account.Reason(account.Environment), true: account.WithSockets,
 	} {
@@ -125,7 +125,7 @@ func TestRealSocketsExcuseOnlyAFailureInMemory(t *testing.T) {
 	}
 }
 
-func TestALongDelayExcusesOnlyAFailureThatNeedsIt(t *testing.T) {
+func TestFailureAfterALongDelayIsSetAsideOnlyIfItNeedsThatDelay(t *testing.T) {
 	delay := overlay.Delay{Goroutine: 1, Point: 1, Kind: overlay.MaxLongStall}
 	choices := explore.Choices{gotest.ChoiceOf(delay).Key(): int(delay.Kind)}
 	for _, needsIt := range []bool{true, false} {
@@ -196,7 +196,7 @@ func TestTheListHasExamplesAndFuzzTargets(t *testing.T) {
 	require.Equal(t, []string{"TestX", "FuzzX", "Example"}, names)
 }
 
-func TestAFailureAfterTheListOfTestsMustComeAgain(t *testing.T) {
+func TestListingTestsIsAnErrorIfItsFailureDoesNotRecur(t *testing.T) {
 	for failures, isListed := range []bool{true, false, true} {
 		h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {
 			failures--

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// Tree returns the tree that limits the writes of the test. It is nil for a confined test, which can write only below
-// its TMPDIR.
+// Tree returns the tree that limits the writes of the test. It is nil for a test with Traits.Confine, which can write
+// only below its TMPDIR.
 func (t Test) Tree() *sourcetree.Tree {
 	if t.Traits.Confine != nil {
 		return nil

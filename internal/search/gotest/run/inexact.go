@@ -22,9 +22,9 @@ func (t Test) isInexact(r Result) bool {
 	return t.Inexact || t.mayBeInexact(r) && r.Records.Uses.Has(shm.UsesProcess)
 }
 
-// triesAgain reports whether the run of an inexact test is repeated after some tries. A described run is meant to show
-// a known failure, so it is repeated while it passes. A run that had to be killed gets no described run later, so it is
-// repeated once now, to see whether it hangs again.
+// triesAgain reports whether the run of an inexact test is repeated after some tries. A run with Options.Describe is
+// meant to show a known failure, so it is repeated while it passes. A run that had to be killed is never repeated for a
+// report, so it is repeated once now, to see whether it hangs again.
 func (t Test) triesAgain(r Result, o Options, tries int) bool {
 	switch {
 	case !t.Inexact || o.prepare != nil:

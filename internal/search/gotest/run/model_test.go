@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestFailureFilesKeepTheirModel(t *testing.T) {
+func TestFailureFilesKeepTheVersionOfTheSimulatedMachine(t *testing.T) {
 	for _, m := range []model{currentModel, firstModel, secondModel, thirdModel} {
 		test := Test{Profile: Profile{model: m}}
 		p := test.process(Options{Chooser: choice.NewSeeded(1)})

@@ -139,7 +139,7 @@ func (t trial) withVerdict() trial {
 		t.countSpecs(t.test.Name)
 	}
 	t.hideSecrets(t.test.Package.Secrets, t.process.Describe)
-	// No baseline has run these programs, so nothing says how long they should take.
+	// The baseline has not run the programs that ops.Check generates, so nothing says how long they should take.
 	if t.test.Programs && t.TimedOut && !t.CheckFailed && len(t.Records.Race) == 0 {
 		t.Verdict, t.Aside = verdict.Verdict{PlaysPrograms: true}, account.TimedOut
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-func TestWorkFollowsFromTheOptionsOfARun(t *testing.T) {
+func TestRunOptionsDecideWhatOpsCheckExecutes(t *testing.T) {
 	check := Test{Name: "TestPool/full", Profile: Profile{Programs: true}}
 	require.Equal(t, program.Work{Seeded: true, Seed: 7, Count: programsOfRun, Runs: runsOfProgram},
 		check.work(7, Play{}))

@@ -29,7 +29,7 @@ func TestRemedyNamesTheMissingFlags(t *testing.T) {
 		remedy(with, overlay.Result{Sought: []int{2375, 5432}}))
 }
 
-func TestOnlyARefusalAfterAFailureLeavesAVerdict(t *testing.T) {
+func TestRefusedRequestVoidsARunUnlessTheTestFailedEarlier(t *testing.T) {
 	refused := []nodes.Refusal{{What: "the program pg_dump", At: 2 * time.Second}}
 	failedAt := func(at time.Duration) overlay.Result {
 		return overlay.Result{Records: records.Log{Entries: []records.Entry{{Kind: records.Failed, At: at}}}}

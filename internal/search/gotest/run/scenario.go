@@ -22,8 +22,9 @@ func (t Test) Scenario(ctx context.Context) explore.Scenario {
 	return explore.Scenario{Name: t.ScenarioName(), Body: t.body(ctx, nil, func(Result) {})}
 }
 
-// Identity returns the identity of a failure of the test. An accepted failure and another one never have the same, so
-// the first neither stands for the runs of the second, nor is it what the second shrinks to.
+// Identity returns the identity of a failure of the test. An accepted failure never has the same identity as a failure
+// that is not accepted. So the runs of a new failure are never counted as accepted, and a new failure never shrinks to
+// an accepted one.
 func (t Test) Identity(f *explore.Failure) verdict.Identity {
 	id := verdict.IdentityOf(t.Package, f)
 	if len(verdict.OperationsOf(f)) == 0 { // Shrinking must be free to remove operations.
@@ -112,7 +113,7 @@ func (t Test) body(ctx context.Context, planned *Planned, saw func(Result)) expl
 	}
 }
 
-// outcome converts a result for package explore. Only a described run can have a trace.
+// outcome converts a result for package explore. Only a run with Options.Describe can have a trace.
 func (t Test) outcome(r Result, withTrace bool) explore.Outcome {
 	t.Inexact = t.isInexact(r)
 	o := explore.Outcome{
@@ -143,7 +144,8 @@ func (t Test) Describe(ctx context.Context, choices explore.Choices) (narrative.
 	return a, nil
 }
 
-// narrate returns the narrative of a described run, with only the conditions that its failure needs.
+// narrate returns the narrative of a run with Options.Describe. Of the run's unusual conditions, such as its time of
+// day, it keeps only those that the failure needs.
 func (t Test) narrate(ctx context.Context, r Result, choices explore.Choices) narrative.Narrative {
 	a := narrative.Of(t.Package, t.Name, r.Result, r.Verdict)
 	a.Conditions = neededConditions(a.Conditions, choices, func(fewer explore.Choices) bool {

@@ -108,9 +108,9 @@ func expand(text string) string {
 	return expanded[0]
 }
 
-// hideSecrets removes secrets from the texts of a run that has its verdict. A described run learns further secrets from
-// its traffic. But a message that identifies a failure must be the same in every run, so only the secrets that all runs
-// know are removed from it.
+// hideSecrets removes secrets from the texts of a run that has its verdict. A run with Options.Describe learns further
+// secrets from its recorded traffic. But a message that identifies a failure must be the same in every run, so only the
+// secrets that all runs know are removed from it.
 func (r *Result) hideSecrets(known *redact.Secrets, isDescribed bool) {
 	if known == nil {
 		return

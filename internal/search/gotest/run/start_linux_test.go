@@ -64,8 +64,8 @@ func startProcess(t *testing.T, p overlay.Run) overlay.Result {
 	return r
 }
 
-// repeatable removes from a result what differs even between two new processes: addresses from before the start, and
-// CPU time.
+// repeatable removes from a result what differs even between two new processes: addresses from before the start
+// (package initialization and TestMain), and CPU time.
 func repeatable(r overlay.Result) overlay.Result {
 	r.Output, _, _ = bytes.Cut(r.Output, []byte("stacks:"))
 	r.Sharing.StartCPU, r.Sharing.CPU, r.Sharing.Slept = 0, 0, 0

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestLaterSeedsMostlyHaveTheCommonStart(t *testing.T) {
+func TestLaterSeedsMostlyShareOnePackageInitialization(t *testing.T) {
 	test := Test{CommonStarts: true, Profile: Profile{Programs: true, start: Start{Shareable: true}}}
 	own, environments := 0, map[string]bool{}
 	for seed := range uint64(20 * ownStartEvery) {
@@ -35,7 +35,7 @@ func TestLaterSeedsMostlyHaveTheCommonStart(t *testing.T) {
 }
 
 // Failure files store these keys.
-func TestAReplayHasTheRecordedStart(t *testing.T) {
+func TestAReplayInitializesPackagesAsRecorded(t *testing.T) {
 	choices := explore.Choices{"seed program 0": 5, "config common-start 0": 1}
 	require.True(t, Test{}.process(Options{Chooser: choice.NewReplayer(choices, nil)}).Sharing.CommonStart)
 	require.False(t, MayNeedOwnStart(choices))
@@ -44,7 +44,7 @@ func TestAReplayHasTheRecordedStart(t *testing.T) {
 	require.True(t, MayNeedOwnStart(explore.Choices{"config time-of-day 0": 1}))
 }
 
-func TestAStartWithRandomNumbersVariesMoreOften(t *testing.T) {
+func TestInitializationWithRandomNumbersVariesMoreOften(t *testing.T) {
 	test, own := Test{CommonStarts: true, Profile: Profile{start: Start{Shareable: true, Random: true}}}, 0
 	for seed := range uint64(400) {
 		if !test.process(Options{Chooser: choice.NewSeeded(seed)}).Sharing.CommonStart {

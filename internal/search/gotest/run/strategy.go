@@ -2,7 +2,7 @@ package run
 
 import "github.com/windtunnel/windtunnel/internal/search/overlay"
 
-// strategy returns how many delays a run has whose seed draws all of them.
+// strategy returns how often goroutines are delayed in a run whose delays are all drawn from its seed.
 func (t Test) strategy(seed uint64) overlay.Strategy {
 	switch {
 	case t.Programs:
@@ -27,7 +27,8 @@ func clusterStrategy(seed uint64) overlay.Strategy {
 	}
 }
 
-// programStrategy returns the strategy for the run of a seed. Programs have few points.
+// programStrategy returns the strategy for a run of the concurrent programs that ops.Check generates. These programs
+// have few points, so delays are frequent.
 func programStrategy(seed uint64) overlay.Strategy {
 	frequencies := [...]uint64{4, 8, 8, 15, 15, 30}
 	return overlay.Strategy{Every: frequencies[seed>>8%uint64(len(frequencies))], Ranked: 16}

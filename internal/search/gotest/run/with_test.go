@@ -71,7 +71,7 @@ func TestWithReplacesTheVariablesOfARealPostgres(t *testing.T) {
 	}, w.environ([]string{"PGHOSTADDR=192.0.2.1", "PGSERVICE=live", "PGX_TEST_DATABASE=x"}, servers))
 }
 
-func TestFailureFilesKeepWithButNoSecrets(t *testing.T) {
+func TestFailureFilesKeepServerFlagsButNoSecrets(t *testing.T) {
 	t.Setenv("TOKEN", "hunter2")
 	l := &Localhost{With: With{
 		Servers: []string{"postgres://ann:hunter2@localhost/shop", "postgres://localhost?password=hunter2"},
@@ -91,7 +91,7 @@ func TestFailureFilesKeepWithButNoSecrets(t *testing.T) {
 	require.ErrorContains(t, err, "damaged")
 }
 
-func TestTheWorkingFolderIsNoPassword(t *testing.T) {
+func TestTheWorkingFolderIsNotRedactedAsAPassword(t *testing.T) {
 	folder := t.TempDir()
 	t.Setenv("PWD", folder)
 	t.Setenv("MYSQL_PWD", "k7f3a9c1d2e4")

@@ -58,7 +58,7 @@ func (r *reach) has(kind records.Kind, name string) bool {
 	return slices.ContainsFunc(*r, func(e records.Entry) bool { return e.Kind == kind && e.Name == name })
 }
 
-// gaps returns an account that lists, as not checked, what no run has reached.
+// gaps returns an account with a gap (a "not checked" line) for each thing that no run has reached.
 func (r *reach) gaps() (a account.Account) {
 	for _, e := range *r {
 		switch {
@@ -222,7 +222,7 @@ func (e *Engine) printVerdict() error {
 	return nil
 }
 
-// shardGaps returns what the merge must say about the coverage of a shard.
+// shardGaps returns the gaps in the coverage of a shard, which the merge of all shards must report.
 func (e *Engine) shardGaps() (a account.Account) {
 	if c := e.result.Coverage(); c.Hardly > 0 {
 		a.AddGap(fmt.Sprintf("%d of %d %ss of shard %v are under-explored", c.Hardly, c.All(), e.env.traits.Noun,

@@ -93,7 +93,7 @@ func TestEveryRunOfASearchIsCounted(t *testing.T) {
 	})
 }
 
-func TestGroupsHaveAVerdictOnlyByTheirAccounts(t *testing.T) {
+func TestVerdictOfRequestGroupsFollowsFromHowTheirRunsEnded(t *testing.T) {
 	passed, unjudged := account.Account{Started: 6, Passed: 6}, account.OfAside(account.Inconclusive, 6)
 	for want, accounts := range map[string][]account.Account{
 		"no failures":         {passed, unjudged},
@@ -117,7 +117,7 @@ func TestARefusedRunLeavesTheVerdictToOtherTests(t *testing.T) {
 	require.True(t, a.IsVacuous())
 }
 
-func TestOtherTestsExcuseOnlyAFailureThatComesAgainBesideThem(t *testing.T) {
+func TestFailureIsBlamedOnOtherTestsOnlyIfItRecursBesideThem(t *testing.T) {
 	outcome := func(hasCompany bool, ends ...string) account.Reason {
 		test := func(ends ...string) *candidate {
 			return &candidate{test: run.Test{Name: "TestX", Harness: fakeHarness{end: func() (run.Result, error) {

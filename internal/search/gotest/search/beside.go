@@ -86,7 +86,7 @@ func (s *scheduler) isOfNeighbor(group run.Test, found explore.Found) bool {
 }
 
 // groupsBeside examines the other tests of a test's package for some time, and returns the groups around the test. It
-// adds a gap to n for the tests that it leaves out.
+// adds a gap (a "not checked" line) to n for the tests that it leaves out.
 func (s *scheduler) groupsBeside(c *candidate, limit time.Duration, n *neighborhood) (groups []*candidate) {
 	names, err := s.env.Suite.List(s.env.ctx, s.build.Test(c.test.Package, ""), "^Test")
 	names = slices.DeleteFunc(names, func(name string) bool { return gotest.Skips(s.env.Without, name) })

@@ -2,7 +2,8 @@ package search
 
 import "time"
 
-// This file divides Config.For between the plan, the search and the reports of a suite that sets Build.Began.
+// This file divides Config.For between planning the tests, searching them and reporting their failures. It applies to a
+// Suite that sets Build.Began, such as that of windtunnel races.
 
 // chargePlan returns how much of the time is used up when the search begins. The suite's planning of its tests cannot
 // be cut short, because all shards need the same plan. So it is charged at most half of the time, and the search keeps

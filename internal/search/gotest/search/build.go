@@ -51,7 +51,7 @@ type Build struct {
 	env       *env
 	known     *knownFailures
 	untested  []string        // the packages of Selected that have no tests
-	cache     string          // the folder for data that calls of the command share
+	cache     string          // the folder for data that invocations share
 	counters  *cover.Counters // nil without Cover or Watch
 	secrets   *redact.Secrets // see gotest.Package.Secrets
 	localhost *run.Localhost  // nil without Config.With

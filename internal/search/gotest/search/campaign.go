@@ -54,7 +54,7 @@ type Searched struct {
 	Test   run.Test
 	Took   time.Duration // A run without delays takes this long.
 	Alone  bool          // no other goroutine runs beside the test
-	Before Progress      // the progress that earlier calls of the command have made
+	Before Progress      // the progress of earlier invocations of the command
 	orders Orders
 	notes  []string // see run.Baseline
 	part   bool     // the test is a subtest of a suite
@@ -66,9 +66,9 @@ type Searched struct {
 // Report is what a search has found out about a test.
 type Report struct {
 	explore.Report
-	Progress Progress        // with the progress of earlier calls
+	Progress Progress        // includes earlier invocations of the command
 	Unjudged error           // the first error from run.Result.Unjudged
-	earlier  int             // the runs of earlier calls
+	earlier  int             // the runs of earlier invocations
 	account  account.Account // lacks the failing runs until countFailures adds them
 }
 
@@ -248,7 +248,7 @@ func (s *sharing) add(tests []Searched) {
 		g := planner.New(planner.Options{
 			Cluster: t.Cluster, LongDelays: s.LongDelays, Corpus: known.Stored[t.ScenarioName()],
 			Held: known.Held[t.ScenarioName()], Busy: s.Busy, Points: t.Points, Planner: s.Planner,
-			// A run of generated programs already tries many programs under many schedules, so it is not mutated.
+			// A run of ops.Check already tries many programs under many schedules, so it needs no guidance.
 			OnlyBlind: t.Programs || test.Alone && !s.Busy && !s.LongDelays,
 			Bursts:    !t.Cluster && t.With == nil, Module: t.Package.Module, Folder: t.Package.Folder,
 			Group: gotest.Neighbors(t.Name) != nil,

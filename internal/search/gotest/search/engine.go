@@ -421,7 +421,7 @@ type Round struct {
 }
 
 // SearchAgain is like Search for the test of the file that Open has built, with the flags that the file keeps or
-// implies: servers, faults, the race detector, leaks and long delays. It knows nothing of earlier calls, and replays
+// implies: servers, faults, the race detector, leaks and long delays. It knows nothing of earlier searches, and replays
 // none of the package's failure files, so each finding is a failure that has happened now.
 func (e *Engine) SearchAgain(file explore.File, round Round) (Result, error) {
 	_, name, _ := TestOf(file.Scenario)

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestOnlyAllOrdersReplaceRandomRuns(t *testing.T) {
+func TestOnlyACompleteEnumerationOfOrdersReplacesRandomRuns(t *testing.T) {
 	for orders, want := range map[Orders]struct {
 		runs     int
 		coverage Coverage

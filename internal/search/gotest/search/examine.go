@@ -23,8 +23,8 @@ type candidate struct {
 	admitted     bool          // the test's baseline is final, and has been accounted for
 	part         bool          // the test is a subtest of a suite
 	suspected    bool          // the test has failed in the plain run
-	before       Progress      // the progress of earlier calls
-	tookBefore   time.Duration // the length of a run without delays in earlier calls of the command
+	before       Progress      // the progress of earlier searches
+	tookBefore   time.Duration // the length of a run without delays in earlier searches
 	limit        time.Duration // the time limit of the latest run
 	maxLimit     time.Duration // the upper bound of limit; 0: only the time of the search bounds limit
 	began, ended time.Time     // when the latest baseline began and ended
@@ -57,7 +57,7 @@ func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
 	return limit
 }
 
-// candidates returns the tests with what earlier calls know of them.
+// candidates returns the tests with what earlier searches have learned about them.
 func (s *scheduler) candidates(all []run.Test) []*candidate {
 	candidates := make([]*candidate, len(all))
 	for i, test := range all {
@@ -178,9 +178,9 @@ func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
 	s.watch.sawBaseline(c.test, b)
 }
 
-// shuffle returns a random order of the tests, so that the next call reaches other tests if there is no time for all.
-// The tests of a package stay together, so that they can reuse its run servers. Tests that have failed in the plain
-// run come first, and those that earlier calls have searched come last.
+// shuffle returns a random order of the tests, so that the next search reaches other tests if there is no time for all.
+// The tests of a package stay together, so that they can reuse its run servers. Tests that have failed in the plain run
+// come first, and those that earlier searches have covered come last.
 func shuffle(tests []*candidate, seed uint64) []int {
 	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(tests))
 	rank := func(i int) uint64 { return choice.HashString(seed, tests[i].test.Package.Path) }

@@ -138,7 +138,7 @@ func newKnown(p gotest.Package, scenario string, kept findings.Kept, accepted st
 	k := &knownFailure{
 		pkg: p, scenario: scenario, also: settings.Read(kept.File.Config).Also, stored: run.StoredIn(p, kept.File),
 	}
-	// A file without a schedule only looks old to run.HasGuessedKey.
+	// run.HasGuessedKey mistakes a file without a schedule for a file of an early version, whose key is unreliable.
 	k.stored.Guessed = k.stored.Guessed && !hasNoSchedule(kept)
 	_, name, _ := TestOf(kept.File.Scenario)
 	k.finding = findingOf(run.Test{Package: p, Name: name}, k.stored.Failure, nil)

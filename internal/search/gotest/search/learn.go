@@ -69,8 +69,8 @@ func (l *learning) useFolder(all []run.Test, counters *cover.Counters) error {
 	return nil
 }
 
-// report adds to the result the places of holds, the novelty of runs and the code coverage, and prints them if they
-// were asked for.
+// report adds to the result how many source lines have had a hold, when runs last saw something new, and the code
+// coverage. It prints them if they were asked for.
 func (l *learning) report(result *Result, counters *cover.Counters) {
 	_, result.Places = l.knowledge.places()
 	l.env.printf("%s", describePlaces(result.Places))

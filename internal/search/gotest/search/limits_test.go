@@ -35,7 +35,7 @@ func TestARunBeyondTheTimeoutOfGoTestIsNamed(t *testing.T) {
 	}
 }
 
-func TestOnlyUsedLimitsOfTheClockAreNamed(t *testing.T) {
+func TestLimitsOfTheSimulatedClockAreReportedOnlyIfATestIsAffected(t *testing.T) {
 	r, folder := New(t.Context(), Config{}).roster, t.TempDir()
 	gaps := func(b run.Baseline, body string) string {
 		source := "package a\nfunc f() {" + body + "}"
@@ -49,13 +49,13 @@ func TestOnlyUsedLimitsOfTheClockAreNamed(t *testing.T) {
 	require.Regexp(t, "AfterFunc.*Deadline", gaps(run.Baseline{}, "time.AfterFunc(1, f); t.Deadline()"))
 }
 
-func TestOnlyAnAcceptedFailureIsAGap(t *testing.T) {
+func TestOnlyAnAcceptedFailureAddsANotCheckedLine(t *testing.T) {
 	r := Result{Findings: []explain.Finding{{Key: "a.go:1"}, {Key: "a.go:2", Accepted: "harmless"}}}
 	require.Len(t, r.acceptedGaps().NotReached, 1)
 	require.Contains(t, r.acceptedGaps().Lines()[0], "a.go:2")
 }
 
-func TestAFileThatIsNotReplayedAsRecordedIsAGap(t *testing.T) {
+func TestAFileThatIsNotReplayedAsRecordedIsReportedAsNotChecked(t *testing.T) {
 	p := New(t.Context(), Config{Out: io.Discard, Tags: "a"}).replayer
 	kept := func(c settings.Config) findings.Kept {
 		return findings.Kept{Path: "f.json", File: explore.File{Config: c.AddTo(nil)}}
@@ -68,7 +68,7 @@ func TestAFileThatIsNotReplayedAsRecordedIsAGap(t *testing.T) {
 	require.Contains(t, p.aside.Lines()[0], "--short --tags b")
 }
 
-func TestAFailingSubtestIsKeptIfItsNameRepeats(t *testing.T) {
+func TestAFailingSubtestIsRecordedIfAnotherRunHasItsName(t *testing.T) {
 	test := testWith(overlay.Result{Passed: true, Output: []byte("\x16=== RUN   TestX\n\x16=== RUN   TestX/a/12\n")})
 	for name, want := range map[string]string{"TestX": "", "TestX/a/1": "", "TestX/a/12": "TestX/a/12"} {
 		log := records.Log{Entries: []records.Entry{{Kind: records.Failed, Name: name}}}
@@ -88,7 +88,7 @@ func TestCheckThatAnyRunReachedIsNotReportedAsUnchecked(t *testing.T) {
 	require.Equal(t, []string{"not checked: Put (unblock it)"}, r.gaps().Lines())
 }
 
-func TestAnOperationThatHasOnlyPanickedIsADoubt(t *testing.T) {
+func TestAnOperationThatAlwaysPanickedPutsTheVerdictInDoubt(t *testing.T) {
 	var r reach
 	r.add(records.Log{Entries: []records.Entry{{Kind: records.Panicked, Name: "Put"}}})
 	require.Equal(t, "1 run had an operation that always panics", r.gaps().Doubts())

@@ -38,8 +38,8 @@ type Remembered struct {
 // memoryFormat is the version of the file. A file of another version is ignored, so the search begins anew.
 const memoryFormat = 4
 
-// Recall reads what earlier calls of the command have found out about the tests of the package, run with these flags.
-// Nothing is known if the package has changed since.
+// Recall reads what earlier searches have found out about the tests of the package, run with these flags. Nothing is
+// known if the package has changed since.
 func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
 	key := choice.HashString(0, fmt.Sprintf("%q", append([]string{p.Path, p.Folder}, flags...)))
 	m := Memory{
@@ -88,7 +88,7 @@ func (m Memory) resume(test string, now run.Baseline) Progress {
 	return r.Progress
 }
 
-// Write stores the memory for the next call.
+// Write stores the memory for the next search.
 func (m Memory) Write() error {
 	text, err := json.Marshal(m)
 	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(m.path), 0o755)); err != nil {

@@ -51,7 +51,7 @@ func TestNothingIsRememberedOfACluster(t *testing.T) {
 	require.Empty(t, m.Tests)
 }
 
-func TestEarlierRunsNeedTheSameBaselineAndANewRun(t *testing.T) {
+func TestEarlierRunsCountOnlyWithTheSameBaselineAndANewRun(t *testing.T) {
 	e, m := New(t.Context(), Config{}), Memory{Tests: map[string]Remembered{}}
 	e.scheduler.memory = map[string]Memory{"": m}
 	m.Note("TestX", run.Baseline{Hash: 1}, Progress{Runs: 50}, false)

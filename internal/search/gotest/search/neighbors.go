@@ -120,8 +120,8 @@ func (s *scheduler) neighborTime(tests []*candidate, left time.Duration) time.Du
 	return min(s.env.For/neighborShare, left/2)
 }
 
-// withoutSlow leaves out the tests whose runs would take most of the time for groups. It returns a gap for each such
-// test that would have been a member of a group.
+// withoutSlow leaves out the tests whose runs would take most of the time for groups. It returns a gap (a "not checked"
+// line) for each such test that would have been a member of a group.
 func withoutSlow(tests, groups []*candidate, limit time.Duration) (quick []*candidate, gaps account.Account) {
 	for _, c := range tests {
 		if c.baseline == nil || c.baseline.Took <= max(limit/(4*maxNeighbors), minSlowMember) {

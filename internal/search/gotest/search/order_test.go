@@ -25,7 +25,7 @@ func (s orderedSuite) Describe(f *explain.Finding) error {
 	return nil
 }
 
-func TestTheProductAndEachCauseAreReducedBeforeCopies(t *testing.T) {
+func TestProductFailuresAndDistinctCausesAreShrunkBeforeDuplicates(t *testing.T) {
 	folder := t.TempDir()
 	p := gotest.Package{Path: "example.com/a", Module: folder, Folder: folder, Failures: "failures"}
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "a_test.go"), []byte("<-ready\n<-ready\n<-done\n"), 0o600))

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 )
 
-// places returns the places of holds that the next search starts from, and how many places the holds of this search
-// have covered.
+// places returns the source lines that have had holds, from which the next search starts, and how many such places the
+// holds of this search have covered.
 func (k *Knowledge) places() (all planner.Places, counts planner.PlaceCounts) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

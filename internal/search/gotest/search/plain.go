@@ -206,7 +206,7 @@ func (s *plainStep) setAside(what Searchable, reason account.Reason, why error) 
 	s.roster.noVerdict(what)
 }
 
-// printFlakes names the flaky tests, and returns a gap for each.
+// printFlakes names the flaky tests, and returns a gap (a "not checked" line) for each.
 func (e *env) printFlakes(p PlainRuns) (a account.Account) {
 	for _, f := range p.Flaky {
 		name, remedy := f.Package+"."+f.Test, "repeat "+p.Command

@@ -37,7 +37,8 @@ func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
 			file.seen = f.Failure
 		}
 		isAccepted := file != nil && file.finding.Accepted != ""
-		// Other values count only if the simulation has had them, too: the plain run varies more of them.
+		// If the message has other values than the accepted failure, that counts only if the simulation has had those
+		// values, too, because more values vary in a plain run.
 		if (!isAccepted || !file.stored.HasValues(f.Failure)) && explainPlain(r.Findings, plain, f) {
 			continue
 		}

@@ -29,7 +29,7 @@ type replayer struct {
 	unaccepted map[string][]explore.Found // by scenario, the other failures that replays of accepted files have had
 	unwritten  []findings.Kept            // see Result.Unwritten
 	aside      account.Account            // the other runs that have failed during replays that have passed
-	omitted    account.Account            // a gap for each file that was not replayed
+	omitted    account.Account            // a "not checked" line for each file that was not replayed
 }
 
 // replayFile runs the schedule of a failure, and then similar schedules. A run without a result is an error, not a
@@ -202,7 +202,7 @@ func (p *replayer) cannotReplay(test run.Test, kept findings.Kept, isAccepted bo
 	}
 }
 
-// omit says why a file is not replayed, and keeps that for the reports and the merge.
+// omit says why a file is not replayed, and keeps that for the reports and the merge of the shards.
 func (p *replayer) omit(kept findings.Kept, why string) {
 	p.env.printf("not replayed: %s: %s\n", ShortPath(kept.Path), why)
 	p.omitted.AddGap("the failure of "+filepath.Base(kept.Path), why)

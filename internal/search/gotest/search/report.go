@@ -351,8 +351,8 @@ func (r *reducer) whyNotReduced(test run.Test) string {
 	return "no time was left; use a longer --for"
 }
 
-// confirmProgram writes the failure of a program as a plain Go test. If that test does not fail, the failure is
-// confirmed with sleeps, like the failure of any other test.
+// confirmProgram writes the failure of a program that ops.Check has generated as a plain Go test. If that test does not
+// fail, the failure is confirmed with sleeps, like the failure of any other test.
 func (r *reducer) confirmProgram(f *explain.Finding, e explain.Explanation) {
 	// Generated tests must run confined, but Confirm would start an unconfined process.
 	isConfined := r.env.traits.Generator != nil

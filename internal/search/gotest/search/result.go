@@ -38,7 +38,7 @@ type Result struct {
 	Assertions   []assertions.Count
 	properties   []assertions.Count // Assertions without the counters of the suite, such as "nothing was checked"
 	quotesBodies bool               // Report must leave out what Traits.QuotesBodies describes.
-	// Total has the counts of all calls with the same folder; nil without a folder.
+	// Total has the counts of all searches with the same output folder; nil without a folder.
 	Total   *shards.Tally
 	Novelty planner.Novelty
 	Places  planner.PlaceCounts
@@ -103,7 +103,7 @@ type Searchable struct {
 	Test    string   `json:"test,omitempty"`
 	Status  Status   `json:"status"`
 	Runs    int      `json:"runs"`
-	Earlier int      `json:"earlier_runs,omitempty"` // the runs that earlier calls of the command have made
+	Earlier int      `json:"earlier_runs,omitempty"` // the runs that earlier searches have made
 	Alone   bool     `json:"one_schedule,omitempty"` // no other goroutine runs beside the test
 	Seconds float64  `json:"seconds,omitempty"`      // A run without delays takes this long.
 	Notes   []string `json:"notes,omitempty"`        // what the test tried to reach outside

@@ -32,7 +32,7 @@ type roster struct {
 	passed       map[string]int             // see Enumerated
 	reports      []Report                   // the reports of the tests' searches
 	tally        assertions.Tally
-	examples     account.Account // a gap for each Example and fuzz target
+	examples     account.Account // a "not checked" line for each Example and fuzz target
 	accounted    []Searchable    // the tests whose outcome is known
 	excluded     int             // see maxExcluded
 	undecided    int             // the calls of noVerdict
@@ -415,8 +415,8 @@ func (r *Report) addUnseeded(test run.Test, unseeded []explore.Found) {
 	}
 }
 
-// checkedRuns returns the number of runs that count for the coverage. The runs of earlier calls of the command count
-// only if this call has also run the test.
+// checkedRuns returns the number of runs that count for the coverage. The runs of earlier searches count only if this
+// search has also run the test.
 func (s Searchable) checkedRuns() int {
 	if s.Runs == 0 {
 		return 0

@@ -20,7 +20,7 @@ type scheduler struct {
 	knowledge *Knowledge
 
 	ownStarts int               // see Campaign
-	memory    map[string]Memory // what earlier calls of the command know about each package
+	memory    map[string]Memory // what earlier searches know about each package
 	round     Round             // the zero value, except in Engine.SearchAgain
 	began     time.Time         // when Config.For began
 	built     time.Duration     // the time that had already been spent on building programs when Config.For began
@@ -238,7 +238,7 @@ func (s *scheduler) campaign() Campaign {
 	}
 }
 
-// recall reads what earlier calls have searched. It does nothing without Config.Resume, because a given base seed must
+// recall reads the progress of earlier searches. It does nothing without Config.Resume, because a given base seed must
 // always lead to the same runs.
 func (s *scheduler) recall() {
 	s.memory = map[string]Memory{}
@@ -259,7 +259,7 @@ func (s *scheduler) recall() {
 	}
 }
 
-// remember stores what was searched for the next call.
+// remember stores the progress of this search for the next search.
 func (s *scheduler) remember(reports []Report) {
 	for _, report := range reports {
 		test := s.roster.tests[report.Scenario]

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestASlowTestGetsLongerLimitsInTurns(t *testing.T) {
+func TestASlowTestGetsALongerTimeLimitForEachRetry(t *testing.T) {
 	c, longest := &candidate{}, 40*time.Second
 	var limits []time.Duration
 	for limit := c.nextLimit(time.Second, longest); limit > 0; limit = c.nextLimit(time.Second, longest) {
@@ -69,6 +69,7 @@ func TestATestWithOneScheduleNeedsOnlyAFewRuns(t *testing.T) {
 	require.Equal(t, Coverage{Hardly: 1}, result.Coverage())
 }
 
+// A search that has checked nothing must not pass.
 func TestWhatCheckedNothingIsNoPass(t *testing.T) {
 	_, err := concluded(t, run.Baseline{Obstacle: run.Skips}, run.Baseline{OnlySkips: true})
 	require.EqualError(t, err, "none of these tests can be searched")
@@ -78,7 +79,7 @@ func TestWhatCheckedNothingIsNoPass(t *testing.T) {
 	}
 }
 
-func TestOnlyComparedTestsCountAsRepeatingOrNot(t *testing.T) {
+func TestDeterminismSummaryCountsOnlyTestsWhoseRunsWereCompared(t *testing.T) {
 	var all []*candidate
 	for _, b := range []run.Baseline{
 		{}, {}, {Obstacle: run.Differs}, {Obstacle: run.Skips}, {Obstacle: run.Skips}, {Found: &explore.Found{}},
@@ -101,7 +102,7 @@ func TestFaultsAreListedOnlyIfSomeWereAskedFor(t *testing.T) {
 		}))
 }
 
-func TestGroupsCountOnlyWithRunsInWhichTheirRequestsMet(t *testing.T) {
+func TestGroupsCountOnlyWithRunsInWhichTheirRequestsOverlapped(t *testing.T) {
 	var out strings.Builder
 	s := New(t.Context(), Config{Out: &out, Err: io.Discard})
 	s.env.traits = Traits{Noun: "group", Name: Searchable.Name, Skipped: func(int, int) string { return "skipped" }}

@@ -108,7 +108,7 @@ func TestKeptFailuresOfSubtestsBelongToTheirTest(t *testing.T) {
 	}
 }
 
-func TestFailuresAtOnePlaceOfTheProgramAreOne(t *testing.T) {
+func TestFailuresAtTheSameProductLineAreOneFinding(t *testing.T) {
 	a := gotest.Package{Path: "example.com/a"}
 	s := New(t.Context(), Config{})
 	var reports []explore.Report
@@ -140,7 +140,7 @@ func TestASlowConfirmationLeavesTimeToShrinkOtherFailures(t *testing.T) {
 	require.Negative(t, shareOf(40*time.Second, 80*time.Second, 2, 4))
 }
 
-func TestOnlyTheFirstPlainBuildOfAPackageIsOvertime(t *testing.T) {
+func TestOnlyTheFirstPlainBuildOfAPackageExtendsTheTimeLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(t.Context(), Config{}).reducer
 		for _, path := range []string{"a", "a", "b"} {

@@ -49,7 +49,7 @@ type contender struct {
 	most   int
 	over   bool          // the test has used its seeds, has stopped showing anything new, or is settled
 	took   time.Duration // A run without delays takes this long.
-	// onlyEarlier reports that all of the test's runs are from earlier calls, so that it does not count as searched
+	// onlyEarlier reports that all of the test's runs are from earlier searches, so that it does not count as searched
 	// yet.
 	onlyEarlier bool
 	begun       int // runs that this search has begun

@@ -98,7 +98,7 @@ func TestPackagesTakeFewTurnsAndGetEqualTime(t *testing.T) {
 	}
 }
 
-func TestFirstPassOnlyEndsUnderExploration(t *testing.T) {
+func TestFirstPassRunsOnlyQuickUnderExploredTests(t *testing.T) {
 	const ms = time.Millisecond
 	tests := []contender{
 		{took: ms, Progress: Progress{Runs: enoughRuns, Once: enoughRuns}},

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 )
 
-func TestOnlyCostlyStartsAreNamed(t *testing.T) {
+func TestOnlyCostlyPackageInitializationIsReported(t *testing.T) {
 	require.Empty(t, describeStarts("a", runserver.Cost{}))
 	require.Empty(t, describeStarts("a", runserver.Cost{Processes: 1000, CPU: 5 * time.Second}))
 	require.Empty(t, describeStarts("a", runserver.Cost{Processes: 10, Served: 100, CPU: 3 * time.Second}))

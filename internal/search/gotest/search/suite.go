@@ -81,7 +81,7 @@ type Generator interface {
 	Source(t run.Test) string
 	// WithRaceDetector returns the test with the race detector in all of its runs.
 	WithRaceDetector(t run.Test) run.Test
-	// Advice names the command that writes a test as a draft.
+	// Advice names the command that writes a generated test into its package, for the user to edit.
 	Advice(t run.Test) string
 	// Doubt returns why a failure of a test may be no bug, or "".
 	Doubt(ctx context.Context, t run.Test, f explain.Finding) account.Reason

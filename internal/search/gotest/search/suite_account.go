@@ -33,7 +33,8 @@ func (r *roster) addSuiteAccounts() {
 	}
 }
 
-// unsent returns the shard's part of Traits.Unsent.
+// unsent returns the shard's part of Traits.Unsent: the groups of requests that windtunnel races has planned but not
+// sent.
 func (r *roster) unsent() []Searchable {
 	if r.env.traits.Unsent == nil {
 		return nil

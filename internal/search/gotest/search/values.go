@@ -13,9 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// This file measures which values of a failure's message vary. The others must stay once the failure is accepted.
+// This file measures which values in a failure's message vary between runs. Once the failure is accepted, a later
+// failure matches it only if it has the same values in all other positions.
 
-// sampledFailures has the samples of each failure of each package, whether or not its runs are accepted.
+// sampledFailures has the samples (the messages of several runs) of each failure of each package, whether or not its
+// runs are accepted.
 type sampledFailures map[failureID]verdict.Samples
 
 // add adds the message of a run. f is nil if the run has passed.
@@ -62,7 +64,8 @@ type Measured struct {
 const measureFor = 10 * time.Second
 
 // measureValues adds to the samples of a file the messages of further runs with the failure that its replay has had.
-// Aimed runs have even a rare failure, each with other random numbers, and fresh runs reach it in other ways.
+// Aimed runs reproduce even a rare failure, each with other random numbers, and the runs of a new search reach it in
+// other ways.
 func (e *Engine) measureValues(
 	test run.Test, file explore.File, replayed *explore.Failure, seen verdict.Samples,
 ) Measured {

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// isVariantOf reports whether two failures of one test differ only in the operations of their programs.
+// isVariantOf reports whether two failures of one test differ only in the operations that their programs call. A
+// program is a set of concurrent calls that ops.Check has generated.
 func (f *foundFailure) isVariantOf(test run.Test, other *foundFailure) bool {
 	return f.scenario == other.scenario && len(verdict.OperationsOf(f.Outcome.Failure)) > 0 &&
 		test.Same(f.Outcome.Failure, other.Outcome.Failure)

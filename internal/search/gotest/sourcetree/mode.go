@@ -3,7 +3,7 @@ package sourcetree
 import "github.com/windtunnel/windtunnel/internal/process/writes"
 
 // A mode is the set of special provisions that a process gets. With none, it runs in the user's repository, with the
-// user's home folder, and may change neither. The mode of a test only grows.
+// user's home folder, and may change neither. Flags are added to the mode of a test, and never removed.
 type mode uint8
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-func TestARunEndsAndWritesInPlaceOnlyIfItMay(t *testing.T) {
+func TestARunRestartsOnlyAFewTimesAndNeverInPlaceWithoutPermission(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		known := mode(rapid.IntRange(0, int(inPlace)-1).Draw(t, "known"))
 		p := placement{test: known, process: known}
@@ -44,7 +44,7 @@ func TestAFailureIsConfirmedWithoutThePrivateFoldersThatItHasNotUsed(t *testing.
 	require.False(t, again)
 }
 
-func TestOnlyTheFirstFailureBesideAnInterruptedCallIsRepeated(t *testing.T) {
+func TestOnlyTheFirstFailureWithAnInterruptedSystemCallIsRepeated(t *testing.T) {
 	o := outcome{Record: writes.Record{WasInterrupted: true}}
 	_, again := placement{}.next(o)
 	require.False(t, again)

@@ -131,7 +131,7 @@ func TestARestoreLooksOnlyAtWhatTheRunHasChanged(t *testing.T) {
 	})
 }
 
-func TestACopyIsPrivateAndNoLinkLeadsItsRemovalElsewhere(t *testing.T) {
+func TestACopyIsPrivateAndRemovingItFollowsNoLinks(t *testing.T) {
 	f := newFixture(t)
 	require.NoError(t, os.Symlink("../../../shared", f.p.Folder+"/data/out"))
 	before := state(t, f.home)
@@ -151,7 +151,7 @@ func TestACopyIsPrivateAndNoLinkLeadsItsRemovalElsewhere(t *testing.T) {
 	require.Equal(t, before, state(t, f.home))
 }
 
-func TestMessagesHaveTheUsersPathsUnlessThatHidesADifference(t *testing.T) {
+func TestMessagesShowPathsInACopyAsUserPathsUnlessBothOccur(t *testing.T) {
 	f := newFixture(t)
 	f.inCopy(func(v View) {
 		own := f.p.Folder
@@ -160,7 +160,7 @@ func TestMessagesHaveTheUsersPathsUnlessThatHidesADifference(t *testing.T) {
 	})
 }
 
-func TestTheRepositoryAndTheHomeFolderStayClosedBelowATemporaryFolder(t *testing.T) {
+func TestRepositoryAndHomeStayReadOnlyBelowATemporaryFolder(t *testing.T) {
 	f := newFixture(t)
 	t.Setenv("TMPDIR", f.home)
 	t.Setenv("HOME", f.home+"/shared")
@@ -197,7 +197,7 @@ func TestARefusalInTheCopyNamesThePathAndTheFlag(t *testing.T) {
 	}
 }
 
-func TestARepositoryThatIsTooLargeLeavesTheModuleOrNothing(t *testing.T) {
+func TestOnlyTheModuleOfATooLargeRepositoryIsCopiedIfItFits(t *testing.T) {
 	f := newFixture(t)
 	require.NoError(t, os.Truncate(f.home+"/m/.env", maxBytes+1))
 	f.inCopy(func(v View) {
@@ -263,7 +263,7 @@ func TestUnguardedProcessRunsInPlaceWithOneWarning(t *testing.T) {
 	require.Equal(t, 1, warnings)
 }
 
-func TestARefusalNamesItsLineAndGivesAdviceThatIsPossibleThere(t *testing.T) {
+func TestARefusedWriteNamesItsLineAndGivesAdviceThatAppliesThere(t *testing.T) {
 	for want, e := range map[string]RefusedError{
 		`^it writes /a at a.go:1, .* below t.TempDir`:            {Writer: Writer{Line: "a.go:1"}},
 		`^it writes /a, .* below os.TempDir`:                     {Writer: Writer{IsInStart: true}},
@@ -319,7 +319,7 @@ func TestAPrivateHomeAlsoReplacesTheAccountsHomeFolder(t *testing.T) {
 	require.True(t, newHomes(nil).standsFor(withoutLinks(account.HomeDir+"/.shop")))
 }
 
-func TestAWorktreeIsClosedAndCopiedWithWhatBelongsToIt(t *testing.T) {
+func TestAWorktreeIsReadOnlyAndCopiedWithItsGitFolder(t *testing.T) {
 	f := newFixture(t)
 	t.Setenv("TMPDIR", f.home)
 	require.NoError(t, os.RemoveAll(f.home+"/m/.git"))
@@ -339,7 +339,7 @@ func TestAWorktreeIsClosedAndCopiedWithWhatBelongsToIt(t *testing.T) {
 	})
 }
 
-func TestARepositoryWhoseRootIsTMPDIRIsClosedAndCopied(t *testing.T) {
+func TestARepositoryWhoseRootIsTMPDIRIsReadOnlyAndCopied(t *testing.T) {
 	f := newFixture(t)
 	t.Setenv("TMPDIR", f.home+"/m")
 	f.inCopy(func(v View) {

@@ -88,7 +88,7 @@ func treeOf(visits []shm.Visit) (t tree) {
 	return t
 }
 
-// anchorsOf returns the delays of a traced run.
+// anchorsOf returns an anchor for each delay of a run that has recorded its operations.
 func anchorsOf(r overlay.Result) (anchors []anchor) {
 	for _, g := range treeOf(r.Visits) {
 		for _, d := range r.Delays {

@@ -57,8 +57,8 @@ func sitesOf(visits []shm.Visit) map[uint32]bool {
 // the subtest runs alone.
 const maxPeriods = 3
 
-// focus splits a run into periods, with a new period for each goroutine that the suite starts. It returns the visits of
-// the maxPeriods periods that reach the most of the given sites.
+// focus splits the visits (recorded operations) of a run into periods, with a new period for each goroutine that the
+// suite starts. It returns the visits of the maxPeriods periods that reach the most of the given call sites.
 func focus(visits []shm.Visit, sites map[uint32]bool) (focused []shm.Visit) {
 	begins := map[uint32]bool{}
 	for _, g := range treeOf(visits) {

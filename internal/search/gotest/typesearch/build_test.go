@@ -9,7 +9,7 @@ import (
 )
 
 // Failure files have this key, so later versions must read it.
-func TestAFileWithAStoredTestHasThisSuite(t *testing.T) {
+func TestSuiteOfRecognizesAFailureFileWithAGeneratedTest(t *testing.T) {
 	require.NotNil(t, SuiteOf(explore.File{Config: map[string]string{"type test v1": "package shop_test\n"}}))
 	require.Nil(t, SuiteOf(explore.File{}))
 }

@@ -53,7 +53,7 @@ func isInPackageSync(stack []records.Frame) bool {
 	return len(stack) > 0 && (stack[0].Function == "runtime.raceread" || stack[0].Function == "runtime.racewrite")
 }
 
-// rerun makes the control runs of a program that has failed.
+// rerun makes the control runs of a failing program, which is a set of calls that ops.Check has generated.
 type rerun struct {
 	ctx   context.Context
 	test  run.Test

@@ -21,13 +21,13 @@ func (passing) Start(context.Context, run.Test, overlay.Run, run.Options) (run.R
 	return run.Result{Result: overlay.Result{Passed: true}}, nil
 }
 
-func TestWhatEarlierProgramsMayHaveCausedIsANote(t *testing.T) {
+func TestAFailureThatEarlierProgramsMayHaveCausedIsOnlyANote(t *testing.T) {
 	var f explain.Finding
 	f.OutOfMemory = true
 	require.Equal(t, account.OutOfMemory, new(suite).Doubt(t.Context(), run.Test{}, f))
 }
 
-func TestOnlyAWrongResultThatNeedsAnObserverIsANote(t *testing.T) {
+func TestOnlyAWrongResultThatNeedsAConcurrentReaderIsANote(t *testing.T) {
 	found, err := typetest.Load(t.Context(), "../typetest/testdata", nil, []string{"./evidence"})
 	require.NoError(t, err)
 	library := found[0].Stored(typetest.Prefix+"Library", nil)

@@ -20,7 +20,8 @@ const (
 	maxSpin    = 5 * time.Second
 )
 
-// Start implements run.Harness. The seed is a recorded choice, so a replay gets the same binary.
+// Start implements run.Harness. The seed decides whether the run uses the binary with the race detector. It is a
+// recorded choice, so a replay gets the same binary.
 func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {
 	switch {
 	case p.MaxSteps <= maxSteps: // Keep the limit that a replay or a control run has set.

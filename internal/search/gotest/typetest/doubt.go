@@ -65,7 +65,8 @@ func (t Test) methodsOf(calls []program.Call) (methods []method) {
 	return methods
 }
 
-// racingCalls returns the calls that make the accesses of a data race, or all concurrent calls if that is not known.
+// racingCalls returns the calls of a program, which ops.Check has generated, that make the accesses of a data race. If
+// those are not known, it returns all concurrent calls.
 func (t Test) racingCalls(p program.Program, accesses []Access) (racing []program.Call) {
 	all := slices.Concat(p.Beside...)
 	for _, a := range accesses {

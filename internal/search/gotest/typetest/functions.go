@@ -77,8 +77,8 @@ func (s *subject) exportedFunctions() (all []method) {
 	return all
 }
 
-// functionsOn returns the functions that are methods in all but syntax: their first parameter is a pointer to the
-// subject, and they use its fields.
+// functionsOn returns the functions that are methods in all but syntax: their first parameter is a pointer to the type
+// under test, and they use its fields.
 func (s *subject) functionsOn(receiver types.Type) (operations []operation) {
 	own := fields{}
 	for _, field := range fieldsOf(s.named) {

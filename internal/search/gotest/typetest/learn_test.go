@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-func TestTestsAreLearnedFromThePackage(t *testing.T) {
+func TestGeneratedTestsFollowThePackagesOwnTests(t *testing.T) {
 	found, err := Load(t.Context(), "testdata", nil, []string{"./learned"})
 	require.NoError(t, err)
 	require.NoError(t, found[0].Problem)

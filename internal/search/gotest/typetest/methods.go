@@ -31,7 +31,8 @@ const (
 	formatting       // never, because fmt or a decoder calls it
 )
 
-// method is a method with what is known about its use.
+// method is a method of the subject (the type under test), or of a value that it returns, with what is known about its
+// use.
 type method struct {
 	*types.Func
 	effects

@@ -15,7 +15,8 @@ func isStream(v *types.Var) bool {
 	return ok && channel.Elem().String() != "struct{}" && (v.Exported() || !v.IsField())
 }
 
-// unreadStreams returns the streams that a program could receive from, and does not.
+// unreadStreams returns the streams that a program (the calls that ops.Check has generated) could receive from, and
+// does not.
 func (t Test) unreadStreams(p program.Program) []*types.Var {
 	all := fieldsOf(t.named)
 	for _, m := range slices.DeleteFunc(t.methodsOf(p.Calls()), method.isDrained) {

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-func TestOnlyASendOnAChannelOfTheCallerIsInDoubt(t *testing.T) {
+func TestBlockedSendIsDoubtedOnlyIfTheCallerCouldReceiveFromIt(t *testing.T) {
 	p, tests := testsWith(t, "./streams", nil)
 	file := filepath.Join(p.Folder, "streams.go")
 	source, err := os.ReadFile(file)

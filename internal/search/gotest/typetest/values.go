@@ -25,8 +25,8 @@ type values struct {
 	made         []types.Type
 }
 
-// callable returns the operations that programs may call and have arguments for. It adds the other operations to
-// test.LeftOut.
+// callable returns the operations that the programs of ops.Check may call and have arguments for. It adds the other
+// operations to test.LeftOut.
 func (v *values) callable(all []operation, test *Test) []operation {
 	for { // An operation that is left out may have returned the argument of another.
 		v.settings, v.made = nil, nil

@@ -152,7 +152,7 @@ func isStandard(importPath string) bool {
 	return !strings.Contains(first, ".")
 }
 
-// operation is a method of the subject, or of a value that the subject returns.
+// operation is a method of the subject (the type under test), or of a value that the subject returns.
 type operation struct {
 	method
 	receiver  types.Type

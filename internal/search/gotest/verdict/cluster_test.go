@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheTimeoutOfAClusterShowsItsNodesAndNoRegisters(t *testing.T) {
+func TestTheTimeoutOfAClusterShowsItsNodesAndNoCPURegisters(t *testing.T) {
 	r := failing()
 	r.TimedOut, r.Stuck, r.Output = true, "a is busy", []byte("rip    0x40ba6c\n")
 	require.Equal(t, "a is busy", failureOf(r).Message)

@@ -107,7 +107,7 @@ func TestAStoredProgramCoversOnlyProgramsWithItsOperations(t *testing.T) {
 	}
 }
 
-func TestAReleasedFileStandsForAllMessagesWithItsFirstLines(t *testing.T) {
+func TestAFileWithoutTheWholeMessageMatchesSimilarMessages(t *testing.T) {
 	file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:7", Message: "got [bob ann]"}}
 	loss := &explore.Failure{Key: "a_test.go:7", Message: "got [bob]"}
 	require.True(t, StoredIn(gotest.Package{}, file, false).Is(loss))

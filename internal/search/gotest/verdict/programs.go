@@ -24,8 +24,8 @@ func reportsIn(entries []records.Entry) (reports []byte) {
 // playsPrograms reports whether the test has called ops.Check.
 func playsPrograms(log records.Log) bool { return log.Has(records.Program) }
 
-// programFailure returns the program that has failed, or nil. It overwrites f, the failure of the process, with the
-// program's failure.
+// programFailure returns the program (a set of calls that ops.Check has generated) that has failed, or nil. It
+// overwrites f, the failure of the process, with the program's failure.
 func (j judge) programFailure(f *explore.Failure) *program.Finding {
 	untilRace := j.log.Entries // the process continues after a data race
 	if at := slices.IndexFunc(untilRace, func(e records.Entry) bool { return e.Kind == records.Race }); at >= 0 {

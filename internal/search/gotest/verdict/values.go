@@ -13,7 +13,8 @@ import (
 // release may change how it finds values. Samples is empty if the first message has no value.
 type Samples []string
 
-// SampleOf returns the message of a failure as a sample. Failures with their own names have no values to compare.
+// SampleOf returns the message of a failure as a sample. The failures that hasOwnName selects, such as broken
+// invariants, have no values to compare.
 func SampleOf(f *explore.Failure) string {
 	if hasOwnName(f) {
 		return ""
@@ -21,7 +22,7 @@ func SampleOf(f *explore.Failure) string {
 	return decidingText(f)
 }
 
-// With returns the samples with those of some messages that add something.
+// With returns the samples plus each of the given messages that changes the result of Fixed.
 func (s Samples) With(p gotest.Package, messages ...string) Samples {
 	for _, text := range messages {
 		if slices.Contains(s, text) {

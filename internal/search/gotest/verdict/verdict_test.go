@@ -23,6 +23,7 @@ var queue = gotest.Package{Path: "example.com/m/queue", Folder: "/m/queue", Modu
 
 func failureOf(r overlay.Result) *explore.Failure { return Of(queue, r, Rules{Leaks: true}).Failure }
 
+// Each way in which a run can end gives the expected failure key.
 func TestEachEndHasItsKey(t *testing.T) {
 	for name, c := range ends() {
 		f := failureOf(c.run)
@@ -60,7 +61,7 @@ func TestOutputNeverChangesAVerdict(t *testing.T) {
 	})
 }
 
-func TestGoroutinesThatAreLeftFailOnlyByTheRules(t *testing.T) {
+func TestRulesDecideWhetherLeakedGoroutinesFailARun(t *testing.T) {
 	r := ends()["leak"].run
 	v := Of(queue, r, Rules{})
 	require.Nil(t, v.Failure)
@@ -71,7 +72,7 @@ func TestGoroutinesThatAreLeftFailOnlyByTheRules(t *testing.T) {
 	require.NotNil(t, Of(queue, ends()["os.Exit"].run, Rules{Programs: true}).Failure)
 }
 
-func TestAFailedCheckIsKnownWhateverFollows(t *testing.T) {
+func TestCheckFailedIsSetEvenIfACrashOrDeadlockFollows(t *testing.T) {
 	for name, want := range map[string]bool{
 		"error, then a crash of the program": true, "error, then a deadlock": true, "panic": false, "data race": false,
 	} {

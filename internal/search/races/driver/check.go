@@ -80,8 +80,8 @@ func (t *groupTest) selectGroup(g journey.Group) {
 	}
 }
 
-// start starts the service, and sends the steps that lead to the state of the group. For several groups and for
-// probes, it leaves out the Prelude.
+// start starts the service, and sends the steps that lead to the state of the group. For several groups, and when it
+// only probes candidates for groups, it leaves out the steps of journey.Group.Prelude.
 func (t *groupTest) start(c *cluster.Cluster, p servicecheck.Plan) dbstate.Service {
 	g, only, isAlone := t.group, 0, len(t.groups) == 1 && ordering != journey.Probing
 	if !isAlone {

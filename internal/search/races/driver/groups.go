@@ -21,8 +21,9 @@ type groupRunner struct {
 	place   servicecheck.Place
 
 	// These belong to the current group.
-	serial  *servicecheck.Serial
-	settled []control.Judgement // the judgements of the orders whose data was read after the quiet period
+	serial *servicecheck.Serial
+	// The judgements of the orders whose data was read after a wait for background work (the quiet period).
+	settled []control.Judgement
 }
 
 // runGroups runs as many groups and orders as the host asks for.

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// probe tries each candidate from the same data, and records a journey.Probe for it. It leaves out a derived group if
-// another candidate of its name fits.
+// probe sends each candidate for a group from the same data, and records in a journey.Probe whether the service accepts
+// it. Candidates with one name are alternatives, so it skips the rest of them once one fits.
 func (t *groupTest) probe() {
 	first := t.Start()
 	t.Data.KeepSession()

@@ -31,7 +31,8 @@ type service struct {
 	routes []string
 }
 
-// newCluster returns an empty cluster, whose machines will trust the certificates of the stand-ins.
+// newCluster returns an empty cluster, whose machines will trust the certificates of the stand-ins, which are the fakes
+// of external hosts.
 func newCluster(t *testing.T, settings journey.Settings) *cluster.Cluster {
 	c := cluster.New(t)
 	if settings.MailTLS {

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlite"
 )
 
-// sqliteWatch follows the databases of SQLite that a service uses while a journey is sent once.
+// sqliteWatch follows the SQLite databases that a service uses while a journey is observed step by step. It checks them
+// at each journey.Mark, such as the end of a step.
 type sqliteWatch struct {
 	host    *dbstate.Host
 	server  journey.Server // zero unless the compared database is SQLite

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlite"
 )
 
-func TestAFileThatCannotBeComparedHasACause(t *testing.T) {
+func TestProblemSaysWhyAnSQLiteFileCannotBeCompared(t *testing.T) {
 	opened, app := sqlite.Usage{Opened: true}, []string{"/app.db"}
 	for _, c := range []struct {
 		compared, want string

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// respondOK is the built-in stand-in for a host of --node that has no program. It accepts all HTTP requests and mails.
+// respondOK is the built-in stand-in (fake server) for a host of --node that has no program. It accepts all HTTP
+// requests and mails.
 func respondOK() {
 	server := mailServer{store: appendToMailbox}
 	if os.Getenv("SSL_CERT_FILE") == cluster.CAFile {

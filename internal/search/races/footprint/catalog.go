@@ -75,7 +75,7 @@ const (
 	shares action = 1 << iota
 	refers
 	locks
-	revises // updates plain columns
+	revises // updates only plain columns, whose change affects nothing else; see Catalog.isPlain
 	inserts
 	updates
 	deletes

@@ -26,7 +26,8 @@ const (
 	Lock                     // takes or releases an exclusive lock
 	Publish                  // makes a change visible
 	Refer                    // takes or releases the lock by which PostgreSQL keeps the target of a foreign key
-	Revise                   // takes or releases the lock of an update that changes only plain columns
+	// Takes or releases the lock of an update whose columns affect nothing else; see Catalog.isPlain.
+	Revise
 
 	Write = Lock | Publish
 )

@@ -55,7 +55,7 @@ func TestAStepThatWritesBackGetsVariantsOfTheSameRow(t *testing.T) {
 	}
 }
 
-func TestAStepThatCountsIsRepeatedUntilOneBelowItsLimit(t *testing.T) {
+func TestAStepThatCountsRowsIsRepeatedUntilOneBelowItsLimit(t *testing.T) {
 	all := journeysOf(t, step("add", "/add?owner=ann&name=p1"))
 	counting := sent("SELECT count(*) FROM p WHERE owner = 'ann'", "INSERT INTO p (owner, name) VALUES ('ann', 'p1')")
 	d := all[0].Plan([]Effect{counting}, Settings{Copies: 2}, everything).Derivations[0]
@@ -85,7 +85,7 @@ func TestAVariedValueKeepsItsForm(t *testing.T) {
 	}
 }
 
-func TestOnlyReadsThatMayShowMemoryFollowAGroup(t *testing.T) {
+func TestOnlyReadsThatMayBeCachedAreSentAfterAGroup(t *testing.T) {
 	get := func(name string) load.Step {
 		return load.Step{Name: name, Target: load.Target{Method: "GET", URL: "http://shop:8080/" + name}}
 	}
@@ -122,7 +122,7 @@ func TestAValueThatIsStoredEncodedIsVariedToo(t *testing.T) {
 		firstCandidates(t, steps, encoded))
 }
 
-func TestALimitThatRepetitionsDoNotReachIsAGap(t *testing.T) {
+func TestALimitThatRepetitionsDoNotReachIsReportedAsNotChecked(t *testing.T) {
 	withdrawal := sent("SELECT balance FROM accounts", "UPDATE accounts SET balance = balance - 25")
 	d := journeysOf(t, step("take", "/take"))[0].
 		Plan([]Effect{withdrawal}, Settings{Copies: 2}, everything).Derivations[0]
@@ -136,7 +136,7 @@ func TestALimitThatRepetitionsDoNotReachIsAGap(t *testing.T) {
 	require.Equal(t, unreached, gaps, "the probe has crashed")
 }
 
-func TestAChoiceAmongProvidedIDsIsVariedOrIsAGap(t *testing.T) {
+func TestAnIDChosenFromAListIsVariedOrReportedAsNotChecked(t *testing.T) {
 	steps := []load.Step{step("list", "/options"), withBody(step("vote", "/votes"), `{"option":"${a}"}`)}
 	steps[0].Target.Provide = []load.Provide{{Name: "a", Pointer: "/0/id"}, {Name: "title", Pointer: "/1/title"}}
 	vote := sent("DELETE FROM votes WHERE voter = 'ann'", "INSERT INTO votes VALUES (1, 'ann')")

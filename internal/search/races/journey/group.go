@@ -49,7 +49,8 @@ func (g Group) Name() string {
 }
 
 // Family returns the name that related groups share. For a step with its variant, that is the name of the group that
-// sends copies of the step. For any other group, it is the group's own name. A twin has the family of its group.
+// sends copies of the step. For any other group, it is the group's own name. A twin, which sends a group's second
+// request from a second browser, has the family of that group.
 func (g Group) Family() string {
 	g = g.inOneBrowser()
 	if g.Variant != nil && g.Steps[0] == withoutSuffix(g.Steps[1]) {

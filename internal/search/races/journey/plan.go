@@ -71,7 +71,7 @@ const (
 	oneWay // Only one request reads what the other one writes, or they share only their route.
 	otherEpisode
 	unrelated // The statements show no common data, but a view, a trigger or a cascade may hide some.
-	unlikely  // The steps belong to different tests of a suite, or one of them only notes a visit.
+	unlikely  // The steps belong to different tests of a suite, or one only does bookkeeping, such as a last-seen time.
 )
 
 // candidate is a group by the positions of its steps.

@@ -217,7 +217,7 @@ func TestStepsMustGoToOneService(t *testing.T) {
 	}
 }
 
-func TestAVerdictSurvivesItsRecord(t *testing.T) {
+func TestAVerdictRoundTripsThroughItsRecord(t *testing.T) {
 	for _, want := range []Verdict{{Rank: ServerError}, {Places: []string{"a, b", "t.c"}}} {
 		_, got, _ := ReadVerdict(records.Log{Entries: []records.Entry{{Kind: records.Verdict, Text: want.encode()}}})
 		require.Equal(t, want, got)

@@ -17,11 +17,11 @@ const (
 	approachLimit = "repeating reaches none: if there is one, add steps that leave room for only one more"
 )
 
-// Probe says how the service has responded to a candidate.
+// Probe says how the service has responded to a trial of a candidate for a group.
 type Probe struct {
 	Candidate Group
 	Accepted  int  // how often in a row it has accepted the variant of a derived group
-	Works     bool // the step of a twin has the same effect from both browsers
+	Works     bool // the step has the same effect from each of two browsers; see Plan.Twins
 	// NeedsFirst says that the second request of a pair can be prepared only after the first one.
 	NeedsFirst bool
 }
@@ -67,8 +67,8 @@ func (p Plan) mayList(earlier int, ids []string) bool {
 	})
 }
 
-// Resolve returns the candidates that fit as groups, and a gap for the candidates that do not. A candidate without a
-// probe does not fit.
+// Resolve returns as groups the candidates that the service has accepted (see Group.Fit), and a gap for the other
+// candidates. A candidate without a probe counts as refused.
 func (d Derivation) Resolve(probes []Probe) (groups []Group, gaps []Gap) {
 	open, most := maps.Clone(d.Gaps), map[string]int{}
 	for _, p := range probes {

@@ -35,7 +35,8 @@ type Settings struct {
 	Ignore    []string      `json:"ignore,omitempty"`
 	Quiet     time.Duration `json:"quiet_ns,omitempty"`  // Quiet is the argument of cluster.QuietPeriod, or 0.
 	Responses bool          `json:"responses,omitempty"` // Responses makes a run fail even if only responses differ.
-	// MailTLS says that the built-in stand-ins offer TLS. Failure files without it were recorded when they did not.
+	// MailTLS says that the built-in fake mail servers offer TLS. Failure files without it were recorded when they did
+	// not.
 	MailTLS bool `json:"mail_tls,omitempty"`
 
 	// These decide only which groups and runs there are.

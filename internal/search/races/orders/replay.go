@@ -32,8 +32,8 @@ func SerialChoices() map[string]int { return choicesOf(nil) }
 // questions creates the choices of one order. It counts them by label, to give each a unique key.
 type questions map[string]uint64
 
-// after returns the choice of the request that follows some steps. Its value is the request's number from 1, or 0 for
-// no preemption.
+// after returns the choice that decides which request takes the step after the given steps. Its value is the request's
+// number from 1, or 0 for no preemption.
 func (q questions) after(steps []Step) choice.Choice {
 	label, weights := "order/first", []uint32{12, 1, 1, 1, 1}
 	if n := len(steps); n > 0 {

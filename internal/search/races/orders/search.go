@@ -51,7 +51,7 @@ type Search struct {
 	undeferrable   bool     // another request may come between an Undeferrable statement and its commit
 	differing      int      // the number of orders in which only responses differ
 	noisy          bool     // responses differ in a control, too
-	unambiguous    bool     // some order was not Trace.Ambiguous
+	unambiguous    bool     // some order has had Trace.Ambiguous unset
 
 	// These belong to the current cluster.
 	phase   phase

@@ -90,7 +90,7 @@ func exhaust(requests, limit int, run func(Picker) (Trace, control.Judgement)) *
 	return s
 }
 
-func TestTheSearchRunsEachClassOfBruteForceOnce(t *testing.T) {
+func TestTheSearchRunsEachEquivalenceClassOfOrdersOnce(t *testing.T) {
 	parts := []string{"a", "b", "A", "B", "?A", "?B", "()", "(A)", "(b)", "(aB)"}
 	for seed := range need.Of(12, 300) {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
@@ -115,7 +115,7 @@ func TestTheSearchRunsEachClassOfBruteForceOnce(t *testing.T) {
 	}
 }
 
-func TestATaintedSearchRulesOutAllOrders(t *testing.T) {
+func TestASearchAffectedByClusterReuseDoesNotClaimAllOrders(t *testing.T) {
 	for _, test := range []struct {
 		want   Bound
 		change func(run int, t *Trace, j *control.Judgement)
@@ -176,7 +176,7 @@ func TestOnlyCommitsThatMayMatterAreDeferredAndStored(t *testing.T) {
 	require.True(t, replay.Defers("insert a"))
 }
 
-func TestACommitThatCannotBeAStepRulesOutAllOrdersButEndsNoSearch(t *testing.T) {
+func TestAnUndeferrableCommitMarksTheSearchIncompleteButDoesNotStopIt(t *testing.T) {
 	for other, want := range map[string]Bound{"AAAA": Autocommit, "aaaa": ""} {
 		s := exhaust(2, 100, func(pick Picker) (Trace, control.Judgement) {
 			steps, _ := program{"AAAA", other}.run(pick)
@@ -193,7 +193,7 @@ func TestACommitThatCannotBeAStepRulesOutAllOrdersButEndsNoSearch(t *testing.T) 
 }
 
 // The second request reads through a cache, which is warm unless the first request has ended and cleared it.
-func TestAWarmCacheRulesOutAllOrders(t *testing.T) {
+func TestASearchWithAWarmCacheDoesNotClaimAllOrders(t *testing.T) {
 	s := exhaust(2, 100, func(pick Picker) (Trace, control.Judgement) {
 		steps, _ := program{"Ab", "a"}.run(pick)
 		if read := slices.IndexFunc(steps, func(s Step) bool { return s.Request == 1 }); read < 2 {

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
 )
 
-// conn is a connection of the service to a database or a stand-in.
+// conn is a connection of the service to a database, or to a stand-in (the fake of an external host).
 type conn struct {
 	q      *Sequencer
 	id     uint64

@@ -94,7 +94,8 @@ func (r *request) isEnabled() bool {
 	return r.send != nil || slices.ContainsFunc(r.exchanges, (*exchange).hasReply)
 }
 
-// resume sends the request, or releases the replies that it waits for. With all, later replies pass, too.
+// resume sends the request, or releases the replies that it waits for. If all is set, the replies that have not arrived
+// yet will not be held either.
 func (r *request) resume(at int64, all bool) {
 	if r.send != nil {
 		r.send()

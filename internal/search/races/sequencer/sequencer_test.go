@@ -122,7 +122,7 @@ func TestARequestThatReadsTheClockFirstMayWriteLast(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeOrderedIsABound(t *testing.T) {
+func TestStatementsThatCannotBeOrderedMarkTheSearchIncomplete(t *testing.T) {
 	for _, test := range []struct {
 		want   orders.Bound
 		handle handler
@@ -143,7 +143,7 @@ func TestWhatCannotBeOrderedIsABound(t *testing.T) {
 	}
 }
 
-func TestARequestThatLeavesOutAWriteOfANewClusterTaintsTheSearch(t *testing.T) {
+func TestAMissingExpectedWriteMarksTheSearchAsAffectedByClusterReuse(t *testing.T) {
 	handle := func(w *world, i int, respond func()) { w.run(i, []string{"SET k 1", "DEL k"}[i], respond) }
 	set, del := []dbwire.Statement{{Text: "SET other 2"}}, []dbwire.Statement{{Text: "DEL k"}}
 	require.Empty(t, searchOf(handle, set, del).Bound())

@@ -22,8 +22,8 @@ const (
 	driverFolder = "internal/search/races/driver"
 )
 
-// BuildDriver compiles the driver of package journey. It does so within windtunnel's own module, which has all that the
-// driver requires.
+// BuildDriver compiles the driver, the program that sends the requests of windtunnel races. It does so within
+// windtunnel's own module, which has all that the driver requires.
 func BuildDriver(ctx context.Context, o overlay.Overlay, binary string) error {
 	source, err := findSource(ctx, o)
 	if err == nil {

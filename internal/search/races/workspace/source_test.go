@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel"
 )
 
-func TestOnlyAChangeToTheDriverIsRefused(t *testing.T) {
+func TestACheckoutIsRefusedOnlyIfTheDriverSourceHasChanged(t *testing.T) {
 	built := fstest.MapFS{"go.mod": {}, "a/b/b.go": {}, "a/b/b_test.go": {}}
 	for name, counts := range map[string]bool{
 		"go.mod": true, "a/b/b.go": true, "a/b/new.go": true,
@@ -29,7 +29,7 @@ func TestOnlyAChangeToTheDriverIsRefused(t *testing.T) {
 	require.ErrorContains(t, checkSource(t.TempDir()), "run go install ./cmd/windtunnel")
 }
 
-func TestTheCommandHasEveryPackageOfTheDriver(t *testing.T) {
+func TestTheCommandEmbedsEveryPackageOfTheDriver(t *testing.T) {
 	listed, err := exec.Command("go", "list", "-deps", module+"/"+driverFolder).Output()
 	require.NoError(t, err)
 	require.Contains(t, string(listed), module+"/sim/cluster")

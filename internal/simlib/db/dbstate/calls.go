@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
 )
 
-// ForgetCalls excludes the calls that the stand-ins have received so far from all states that are read later.
+// ForgetCalls excludes the calls that the stand-ins (fakes of external hosts) have received so far from all states that
+// are read later.
 func (r *Reader) ForgetCalls() {
 	for _, s := range r.Service.StandIns {
 		r.host.Do(control.Request{Action: control.ForgetCalls, Node: s.Node})

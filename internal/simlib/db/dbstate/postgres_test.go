@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-func TestAnUnusedSequenceIsNextToItsFirstValue(t *testing.T) {
+func TestAnUnusedSequenceGetsTheValueJustBeforeItsStart(t *testing.T) {
 	classes := [][]string{
 		{"1", "up", "S", "NULL"}, {"2", "down", "S", "NULL"}, {"3", "used", "S", "7"}, {"4", "table", "r", "8192"},
 	}

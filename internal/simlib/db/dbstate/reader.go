@@ -56,7 +56,7 @@ type Reader struct {
 	unread   []string
 	measured bool
 	saves    int      // saves counts the calls of Save. The saved copies live in the session, which must stay open.
-	called   []string // the stand-ins for which records.Compared was sent
+	called   []string // the fakes of external hosts for which records.Compared was sent
 
 	// The other fields belong to the current cluster.
 	Service Service

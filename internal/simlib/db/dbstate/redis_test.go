@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-func TestBinaryNamesInRedisAreOneWord(t *testing.T) {
+func TestBinaryRedisKeysAreEncodedAsOneWord(t *testing.T) {
 	values := []string{"0", "s:\xff \x01", "-1", "\x00a", "v\x01", "0", "user:1", "-1", "é", ""}
 	table := redisTable(values, nameFilter{})
 	require.Equal(t, []equivalence.Row{

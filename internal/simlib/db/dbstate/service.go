@@ -15,8 +15,8 @@ import (
 type Service struct {
 	SQL      Server
 	Redis    []Server      // without replicas and Sentinels
-	StandIns []Server      // Their field Ignored has patterns for the HOST/PATH of calls.
-	Quiet    time.Duration // the quiet period that the user has set, or 0
+	StandIns []Server      // Fakes of external hosts. Their field Ignored has patterns for the HOST/PATH of calls.
+	Quiet    time.Duration // how long the data must stay unchanged before it is read, if the user has set that, or 0
 	// Disturbed has the nodes that may crash while requests are retried. If it is nil, all nodes may crash.
 	Disturbed []string
 }

@@ -19,8 +19,8 @@ const (
 	NoEffect      // The requests change no table.
 	NeverWorks    // A request fails in every order.
 	UnequalStarts // The service does not always start from the same state.
-	Unstable      // Serial runs of one order differ in more than fresh values.
-	Restless      // Tables do not come to rest.
+	Unstable      // Serial runs of one order differ in more than generated IDs, tokens and times.
+	Restless      // Tables keep changing after the requests.
 	Undecidable   // The comparison has reached its limit.
 	SkippedRows   // The run differs from each order in a table in which SKIP LOCKED may have skipped a row.
 )

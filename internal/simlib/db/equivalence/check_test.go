@@ -129,14 +129,14 @@ func TestACacheEntryMayBeMissingButNotStale(t *testing.T) {
 		compare(cached("k|new", time.Hour), cached("k|old", time.Hour)))
 }
 
-func TestHeartbeatsAreAtRest(t *testing.T) {
+func TestAnUpdatedHeartbeatTimeDoesNotCountAsAChange(t *testing.T) {
 	run := runOf(0, "a|seen 2026-03-11 00:00:01+00; b|1", "b|1; a|seen 2026-03-11 00:00:13+00")
 	require.Empty(t, Changed(run.Before, run.After))
 	run = runOf(0, "a|NULL", "a|2026-03-11 00:00:13+00")
 	require.Equal(t, []string{"t"}, Changed(run.Before, run.After))
 }
 
-func TestManyFreshRowsArePairedInAnyOrder(t *testing.T) {
+func TestManyRowsWithGeneratedValuesArePairedInAnyOrder(t *testing.T) {
 	const orders = 300
 	run := func(minutes int) Run {
 		var rows []string
@@ -217,7 +217,7 @@ func TestVerdictsOnFailedRequests(t *testing.T) {
 	}
 }
 
-func TestResponsesAloneAreToldFromWrongData(t *testing.T) {
+func TestDifferingResponsesAreDistinguishedFromWrongData(t *testing.T) {
 	check := Check{Requests: []string{"a", "b"}, Serial: counter(func(int, int) Response { return ok })}
 	for after, want := range map[string]bool{"n|2": true, "n|1": false} {
 		verdict, err := check.Concurrent(runOf(0, "n|0", after, ok, Response{Responded, "201", 201, ""}), []int{0, 1})
@@ -259,7 +259,7 @@ func TestWhatCannotBeCheckedIsNoPassAndNoRace(t *testing.T) {
 	}
 }
 
-func TestIDsOfTheStartAreRenamedUnlessARequestNamesThem(t *testing.T) {
+func TestIDsInTheStartingStateAreRenamedUnlessARequestNamesThem(t *testing.T) {
 	run := func(before, after string) Run {
 		r := runOf(0, before, after, ok)
 		r.Before.Tables["t"].Columns[0].Sequence, r.After.Tables["t"].Columns[0].Sequence = "ids", "ids"
@@ -278,7 +278,7 @@ func TestIDsOfTheStartAreRenamedUnlessARequestNamesThem(t *testing.T) {
 	require.Equal(t, UnequalStarts, judge("DELETE /users/1", "2|ann"))
 }
 
-func TestAShiftThatBreaksARequestHidesNothing(t *testing.T) {
+func TestWrongDataIsFoundEvenIfShiftedSequencesBreakARequest(t *testing.T) {
 	check := Check{Requests: []string{"POST /orders/1/pay"}, Serial: func(_ []int, kind Repetition) (Run, error) {
 		if kind == Shifted {
 			return runOf(0, "ann|100", "ann|105", ok), nil

@@ -10,7 +10,7 @@ type Result int
 
 // The results.
 const (
-	Equal          Result = iota // The runs are equal up to a renaming of fresh values.
+	Equal          Result = iota // The runs are equal up to a renaming of fresh values (generated IDs and tokens).
 	Different                    // The runs began alike and ended differently.
 	DifferentStart               // The runs began differently, in a way that may have mattered.
 	TooComplex                   // The search for a renaming has reached its limit.

@@ -13,7 +13,8 @@ type DifferenceKind int
 // The kinds.
 const (
 	OtherValue DifferenceKind = iota // A cell or a response has another value.
-	// OtherReference means that a cell has a fresh value that belongs elsewhere, such as the ID of another row.
+	// OtherReference means that a cell has a generated ID or token that belongs elsewhere, such as the ID of another
+	// row.
 	OtherReference
 	OldValue   // A cell has a value from before the requests where the reference has a new value.
 	ExtraRow   // Only the run has the row, which is in Actual.

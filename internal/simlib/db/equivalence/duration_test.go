@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestANumberOfSecondsMayDifferByAsManyAsHavePassed(t *testing.T) {
+func TestAStoredDurationMayDifferByTheElapsedSeconds(t *testing.T) {
 	const fast, delayed = 20 * time.Millisecond, 1020 * time.Millisecond
 	timed := func(value string, took time.Duration) Run {
 		run := runOf(0, "", "k|"+value, Response{Outcome: Responded}, Response{Outcome: Responded})
@@ -51,7 +51,7 @@ func TestANumberOfSecondsMayDifferByAsManyAsHavePassed(t *testing.T) {
 	}
 }
 
-func TestADoubleChargeAfterATimeoutIsNoDuration(t *testing.T) {
+func TestADoubleChargeAfterATimeoutIsNotMistakenForADuration(t *testing.T) {
 	once, twice := runOf(0, "", "k|1", Response{Outcome: Responded}), runOf(0, "", "k|2", Response{Outcome: Responded})
 	twice.Busy = Period{twice.Before.At, twice.After.At}
 	check := Check{Requests: []string{"charge"}, Serial: func(_ []int, kind Repetition) (Run, error) {

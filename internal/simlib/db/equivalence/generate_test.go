@@ -19,9 +19,9 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// A generated service has one handler. It adds an order with fresh values, reads something, writes what follows from
-// that, and responds. With a lock around the read and the write, the service is correct. Without one, requests that
-// all read before any of them writes have a race.
+// A generated service has one handler. It adds a purchase order with fresh values (new IDs, tokens and times), reads
+// something, writes what follows from that, and responds. With a lock around the read and the write, the service is
+// correct. Without one, requests that all read before any of them writes have a race.
 type generated struct {
 	Race       race
 	Locked     bool

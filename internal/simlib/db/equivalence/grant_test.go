@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestOnlyACredentialOfItsOwnMakesASecondSuccessAFinding(t *testing.T) {
+func TestASecondSuccessIsAFindingOnlyIfItGetsADistinctCredential(t *testing.T) {
 	const (
 		jwt     = "eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJhbm4ifQ.c2lnbmF0dXJl"
 		session = "302|Set-Cookie: session=NEW; Path=/"

@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// maxSteps bounds the pairs of rows that one comparison tries. Finding a renaming is as hard as graph isomorphism,
-	// but only many rows that differ in nothing but fresh values come near this.
+	// maxSteps bounds the pairs of rows that one comparison tries. Finding a one-to-one renaming of the fresh values
+	// (generated IDs and tokens) of two runs is as hard as graph isomorphism, but only many rows that differ in nothing
+	// but fresh values come near this bound.
 	maxSteps = 2_000_000
 	// maxUnpaired is the number of rows without a partner after which a table is not examined further.
 	maxUnpaired = 10

@@ -21,7 +21,7 @@ const (
 	framed                  // one part between a constant prefix and suffix
 )
 
-// A pattern is a text of a reference, with what is known about its fresh parts.
+// A pattern is a text of a reference, with what is known about its fresh parts: generated IDs, tokens and times.
 type pattern struct {
 	text           string
 	origin         origin

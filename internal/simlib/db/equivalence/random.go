@@ -58,8 +58,8 @@ func (n *node) isRandom(tokensRepeat bool) (found bool) {
 		slices.ContainsFunc(n.children, func(c *node) bool { return c.isRandom(tokensRepeat) })
 }
 
-// A field is a column, or a value in its JSON documents. Rows whose primary keys are not fresh have separate fields,
-// because one column may hold a counter in one row and a random measurement in the next.
+// A field is a column, or a value in its JSON documents. Rows whose primary keys are the same in every run have
+// separate fields, because one column may hold a counter in one row and a random measurement in the next.
 type field struct{ table, key, path string }
 
 // visitFields calls visit with each leaf in the rows that the requests have left.

@@ -61,7 +61,7 @@ func TestARunThatChangesOnlyRandomValuesHasCheckedNoWrite(t *testing.T) {
 	}
 }
 
-func TestOnlyANewExactTimeCountsAsStored(t *testing.T) {
+func TestStoresTimeNeedsANewTimeWithAFractionOfASecond(t *testing.T) {
 	const old = "2026-03-10 08:00:00.25+00"
 	for after, want := range map[string]bool{
 		"a|" + old + "; b|at 2026-03-11 00:00:01.048+00": true, "a|1773187201048": true,
@@ -110,7 +110,7 @@ func TestAStoredCredentialDoesNotStopTheCheck(t *testing.T) {
 	}
 }
 
-func TestANumberWithinATokenIsNamed(t *testing.T) {
+func TestANumberWithinATokenIsReportedAsNotCompared(t *testing.T) {
 	for prefix, want := range map[string][]string{"INV-0001-": {"t.value"}, "key_v1_": nil} {
 		n := 0
 		next := func([]int, Repetition) (Run, error) {

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestOnlyDifferentRequestsCanSucceedTooOften(t *testing.T) {
+func TestExceedsSuccessesCountsEqualRequestsOnce(t *testing.T) {
 	success, conflict := Response{Outcome: Responded, Status: 200}, Response{Outcome: Declined, Status: 409}
 	refusal := Response{Outcome: Responded, Status: 200, Text: `200 {"ok":false}`}
 	for name, c := range map[string]struct {

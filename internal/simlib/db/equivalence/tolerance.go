@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// compareTimes lets a time come from any moment of its run, which includes the quiet period. That would hide a lost
-// extension of ten seconds. This file narrows the tolerance to the time that the requests took. A column keeps the wide
-// tolerance only if serial runs show that it needs it: chance or background work sets its times.
+// compareTimes lets a time come from any moment of its run, which includes the wait for background work. That would
+// hide a lost update that extends a deadline by ten seconds. This file narrows the tolerance to the time that the
+// requests took. A column keeps the wide tolerance only if serial runs show that it needs it: chance or background work
+// sets its times.
 
 // A Tolerance says how far apart two times were allowed to be. The zero value means that no tolerance was needed.
 type Tolerance int

@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// Migration is SQL that runs before a snapshot is taken.
+// Migration is SQL that prepares a database before the snapshot of its data is taken.
 type Migration struct {
 	Name    string // Name identifies the migration in error messages.
 	Queries []dbwire.Query

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/internal/dialogue"
 )
 
-func TestOnlyOneWholeStatementHasItsCommitDeferred(t *testing.T) {
+func TestACommitIsDeferredOnlyForASingleCompleteStatement(t *testing.T) {
 	run, sync, query := message('B', "")+message('E', ""), message('S', ""), message('Q', "DELETE FROM t\x00")
 	for _, request := range []string{"", run, sync, run + run + sync, run + sync + sync, query + query, query[:9]} {
 		_, ok := deferCommit([]byte(request))

@@ -133,13 +133,13 @@ func transactionsOf(schedule string) []*dbwire.Transaction {
 	return log.Transactions
 }
 
-func TestAnAnomalyOfAPoolHasTheReadsOfBothSides(t *testing.T) {
+func TestAnAnomalyAcrossPooledConnectionsListsTheReadsOfBothWriters(t *testing.T) {
 	all := transactionsOf(`1: SELECT FROM t; 1: SELECT FROM t;
 		2: INSERT INTO t VALUES (1); 3: INSERT INTO t VALUES (1)`)
 	require.Subset(t, dbwire.FindAnomalies(all)[0].Transactions, all)
 }
 
-func TestTheReadOfAnotherWriterHidesNoLostUpdate(t *testing.T) {
+func TestALostUpdateIsFoundIfTheOtherWriterAlsoReads(t *testing.T) {
 	all := transactionsOf(`1: SELECT v FROM t; 2: BEGIN; 2: SELECT k, v FROM t; 2: UPDATE t SET v = 2; 2: COMMIT;
 		1: UPDATE t SET v = 1`)
 	found := dbwire.FindAnomalies(all)
@@ -217,7 +217,7 @@ func TestAnomaliesAreNamedOnlyWhereTheyOccur(t *testing.T) {
 	}
 }
 
-func TestSetupEndsWithTheFirstWork(t *testing.T) {
+func TestSetupEndsWithTheFirstQueryOfApplicationData(t *testing.T) {
 	query := func(sql string) []byte { return appendSized([]byte{sendQuery}, sql+"\x00") }
 	for sql, want := range map[string]bool{
 		"SELECT 1":                   false,

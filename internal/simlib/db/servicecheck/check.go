@@ -128,8 +128,9 @@ func (c *Check) Decide(run *equivalence.Run) (equivalence.Verdict, error) {
 	return v, err
 }
 
-// ReportUncompared sends a gap for each column whose tokens contain a number, or whose times have needed a tolerance.
-// It returns the RandomPlaces.
+// ReportUncompared records a gap, a note that something was not checked, for each column whose random tokens contain a
+// number, or whose times have needed a tolerance. It returns the columns that are not compared in full because the
+// serial runs differ in them.
 func (s *Serial) ReportUncompared() (random []string) {
 	random, numbered := s.UncomparedPlaces()
 	for _, place := range numbered {

@@ -13,7 +13,7 @@ import (
 // This file has the control runs that rule out three causes of a failure that are no fault of the service: a timeout
 // that the search has provoked, a rate limiter, and a background worker that has not run yet.
 
-// blame implements equivalence.Check.Blame.
+// blame decides what has caused the server error of a request. It implements equivalence.Check.Blame.
 func (s *Serial) blame(run equivalence.Run, request int) (equivalence.Culprit, error) {
 	if s.c.faulted {
 		return equivalence.Outside, nil

@@ -51,7 +51,7 @@ func TestControlRunsDecideWhetherAServerErrorIsATimeout(t *testing.T) {
 	}
 }
 
-func TestTwoPairedClustersHaveAllRunsOfTwoOrders(t *testing.T) {
+func TestSerialRunsOfAnOrderAndItsReverseShareTwoClusters(t *testing.T) {
 	clusterOf := func(p Plan) string {
 		plans, index := pair(p, 2, true)
 		require.Equal(t, p.Order, plans[index].Order)

@@ -28,7 +28,7 @@ type sharedResult struct {
 // errNotShared says that there is no shared run: it is too large, it has failed, or it had other requests.
 var errNotShared = fmt.Errorf("a serial run has failed, or its data exceeds %d MiB", control.MaxShared>>20)
 
-// getShared asks the host for one of the runs of a cluster.
+// getShared asks the host for the run of plans[index]. The runs of all the plans are made in one cluster.
 func (c *Check) getShared(plans []Plan, index int) (equivalence.Run, error) {
 	key, _ := json.Marshal(sharedKey{plans, c.Data.Unread(), c.quiet}) // Encoding plain values cannot fail.
 	reply := c.Host.Do(control.Request{
@@ -42,8 +42,8 @@ func (c *Check) getShared(plans []Plan, index int) (equivalence.Run, error) {
 	return result.Runs[index], nil
 }
 
-// computeShared makes the runs for which this process exists, and ends the test. Only the file counts, and not whether
-// the test fails.
+// computeShared makes the serial runs for which the host has started this process, writes them to task.File, and ends
+// the test. The host reads only that file, and ignores whether the test fails.
 func (c *Check) computeShared(task control.SharedTask) {
 	var key sharedKey
 	if task.Test != c.Host.T.Name() || json.Unmarshal([]byte(task.Key), &key) != nil ||

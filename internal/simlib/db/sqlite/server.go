@@ -39,7 +39,7 @@ func NewServer(file string) *Server {
 	return &Server{path: path.Join("/", file), links: map[uint64]*link{}}
 }
 
-// Receive takes data of a link, and returns the replies.
+// Receive takes bytes that have arrived on a link, a connection from a hook, and returns the replies.
 func (s *Server) Receive(conn uint64, data []byte) (replies []byte) {
 	if s.links[conn] == nil {
 		s.links[conn] = &link{}

@@ -31,7 +31,7 @@ var turns = slices.Concat(
 	statement("ROLLBACK", "", "I"),
 )
 
-func TestAnnouncementsBecomeTransactions(t *testing.T) {
+func TestHookMessagesAreDecodedIntoTransactions(t *testing.T) {
 	for _, size := range []int{1, 1000} {
 		assert.Equal(t, []string{
 			"true | SELECT a FROM `t` WHERE b = 1 AND c = 'x' → 4 rows: (1) (2) (3) ... | " +
@@ -42,7 +42,7 @@ func TestAnnouncementsBecomeTransactions(t *testing.T) {
 	assert.Equal(t, []string{"t"}, statementOf(message{"Q", "UPDATE OR IGNORE [t] SET a = 1"}, 0).Written)
 }
 
-func TestDamagedAnnouncementsGiveOnlyText(t *testing.T) {
+func TestDamagedHookMessagesGivePrintableLinesAndNoPanic(t *testing.T) {
 	require.NoError(t, dialogue.Damage(Database, turns, "\x00\x1fQRCIT'[`?9:\xff", 2000))
 }
 

@@ -26,7 +26,7 @@ func smallImage() Image {
 	return m
 }
 
-func TestFilesThatCannotBeReadHaveACause(t *testing.T) {
+func TestAnUnreadableFileGivesAnErrorThatSaysWhy(t *testing.T) {
 	tables, err := smallImage().Tables()
 	require.NoError(t, err)
 	require.Equal(t, []Value{{Type: Integer, Integer: 3}, {Type: Real, Real: -1}}, tables[0].Rows[2])

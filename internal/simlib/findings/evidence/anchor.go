@@ -8,7 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// AnchorAt returns the anchor for a position, which is relative to the module in a folder.
+// AnchorAt returns the anchor for a line of a file in the module whose folder is module. An anchor identifies the line
+// by its function, its text, and its index among the equal lines of that function, so that it can be found after an
+// edit.
 func AnchorAt(module, file string, number int) settings.Anchor {
 	line, _ := Read(module, settings.Line{Role: settings.Racing, File: file, Number: number})
 	a := settings.Anchor{Line: line, Of: 1}

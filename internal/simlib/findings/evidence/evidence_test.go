@@ -44,7 +44,7 @@ func moduleWith(t *testing.T, name, text string) string {
 	return module
 }
 
-func TestAFileKeepsTheLinesOfItsModule(t *testing.T) {
+func TestAFailureFileRecordsOnlyLinesOfItsModule(t *testing.T) {
 	module := moduleWith(t, "a_test.go", bank)
 	racing := func(file string, number int) settings.Line {
 		return settings.Line{Role: settings.Racing, File: file, Number: number}
@@ -77,7 +77,7 @@ func TestLinesAreFoundAfterAnEdit(t *testing.T) {
 	}
 }
 
-func TestAFileOfAReleasedVersionHasThePositionsOfItsKey(t *testing.T) {
+func TestAFileWithoutRecordedLinesUsesThePositionsInItsKey(t *testing.T) {
 	const key = "a_test.go:7 called from b/a_test.go:70"
 	require.Equal(t, []settings.Line{
 		{Role: settings.Failing, File: "a_test.go", Number: 7},

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Places converts positions such as "a.go:7" to places. It skips positions that are not lines of the module in a
-// folder.
+// Places converts positions such as "a.go:7" to places: lines with the data that is needed to find them again after an
+// edit. It skips positions that are not lines of the module whose folder is module.
 func Places(module string, positions []string) (places []settings.Place) {
 	all := strings.Join(slices.Compact(slices.Sorted(slices.Values(positions))), " ")
 	for _, l := range linesInKey(explore.FileFailure{Key: all}) {

@@ -42,9 +42,10 @@ func similarTo(l settings.Line, function []settings.Line) []settings.Line {
 	})
 }
 
-// findEdited finds a place whose comment or variables have changed. If the function has as many similar lines as
-// before, it returns the similar line with the same index. Otherwise, or if the failure file lacks that count, the line
-// must be the only similar line that has all variables of the place that still exist.
+// findEdited finds a place, a line that a failure file has recorded, after its comment or variables have changed. If
+// the function has as many similar lines as before, it returns the similar line with the same index. Otherwise, or if
+// the failure file lacks that count, the line must be the only similar line that has all variables of the place that
+// still exist.
 func findEdited(module string, p settings.Place) (_ settings.Line, ok bool) {
 	l := lineOf(p)
 	function := functionIn(module, settings.Anchor{Line: l})

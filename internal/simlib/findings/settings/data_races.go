@@ -10,8 +10,8 @@ type RaceMode int
 // The modes. Each mode hides some failures, so searches use both RacesStrict and RacesLenient.
 const (
 	// RacesStrict empties each sync.Pool whenever the task changes, and adds happens-before edges between the tasks of
-	// a harness as late as possible. A task then never gets a value that another task has put into a pool, which hides
-	// the bugs that need such a value.
+	// the test's own code (its harness) as late as possible. A task then never gets a value that another task has put
+	// into a pool, which hides the bugs that need such a value.
 	RacesStrict RaceMode = iota
 	// RacesLenient leaves pools alone, and orders the tasks of a harness from the start.
 	RacesLenient

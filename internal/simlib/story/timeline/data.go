@@ -60,7 +60,8 @@ type spanData struct {
 	Text  string   `json:"text"`
 }
 
-// head is the text above the picture.
+// head is the text above the picture. Its "race" is the few events that package race selects as the cause of the
+// failure.
 type head struct {
 	Scenario  string      `json:"scenario"`
 	Key       string      `json:"key"`

@@ -201,7 +201,7 @@ func TestAnUnknownExportFormatListsTheKnownFormats(t *testing.T) {
 	}
 }
 
-func TestAnUnknownFormatIsRefusedWithTheKnownOnes(t *testing.T) {
+func TestCheckFormatAcceptsOnlyTheKnownFormats(t *testing.T) {
 	for _, name := range Formats() {
 		require.NoError(t, CheckFormat(name))
 	}

@@ -124,7 +124,7 @@ func TestIllegalHistoryIsDrawnWithItsContradiction(t *testing.T) {
 	assert.Zero(t, d.Mark[h.Marks[h.Call[1]]]&int(notable))
 }
 
-func TestKeysAreHistoriesAndTheBrokenOneComesFirst(t *testing.T) {
+func TestEachKeyIsDrawnAsAHistoryWithTheIllegalHistoryFirst(t *testing.T) {
 	o := querying(model.KeyValue[int](), func(h *check.History, pause func()) {
 		h.Call(0, model.Put[int]{Key: "a", Value: 1}).Return(nil)
 		h.Call(1, model.Get{Key: "b"}).Return(model.Some(3))
@@ -250,7 +250,7 @@ func TestPointsLieWithinTheirBarsInTheOrderFound(t *testing.T) {
 	})
 }
 
-func TestPorcupinesPageIsOfTheHistoryWithoutAnOrder(t *testing.T) {
+func TestThePorcupineExportShowsTheNonLinearizableHistory(t *testing.T) {
 	o := querying(model.Register(0), func(h *check.History, pause func()) {
 		op := h.Call(0, model.Write[int]{Value: 77})
 		op.TookEffect()

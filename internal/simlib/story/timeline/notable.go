@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// mark says why an event is highlighted or not folded.
+// mark says why an event is highlighted, or is not folded (collapsed) on the page.
 type mark uint8
 
 const (
@@ -132,11 +132,12 @@ func (s *scene) textCounts() map[string]int {
 	return times
 }
 
-// minRace is the least number of rows for which the page opens on the race: fewer show too little.
+// minRace is the least number of rows for which the page opens on the race, the few events that package race selects as
+// the cause of the failure. Fewer rows show too little.
 const minRace = 2
 
-// markRace marks the rows of a race, and returns the row of its anchor, or none if the page has no view of the race.
-// rows has the omitted rows, too; marks does not.
+// markRace marks the rows of a race, and returns the row at which the failure shows, or none if the page has no view of
+// the race. rows includes the rows that the page omits; marks does not.
 func markRace(r race.Race, rows []row, marks []mark) (anchor int) {
 	omitted, event := len(rows)-len(marks), 0
 	anchor = none

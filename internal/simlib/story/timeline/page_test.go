@@ -180,7 +180,7 @@ func TestFoldingKeepsWhatLedToTheFailureAndWhatIsRare(t *testing.T) {
 	assert.Zero(t, marks[len(marks)-3], "the file has another answer")
 }
 
-func TestPageStandsAlone(t *testing.T) {
+func TestPageLoadsNoExternalResources(t *testing.T) {
 	text := page(t)
 	for _, outside := range []string{"http:", "https:", "src=", "@import", "url(", "fetch(", "XMLHttp"} {
 		assert.NotContains(t, text, outside)
@@ -231,7 +231,7 @@ func TestScriptsReferOnlyToWhatThePageHas(t *testing.T) {
 	assert.NotZero(t, question)
 }
 
-func TestOnlyAShrunkFailureOpensOnTheRace(t *testing.T) {
+func TestOnlyThePageOfAShrunkFailureOpensOnItsSelectedEvents(t *testing.T) {
 	described, file := staleLevel()
 	require.Equal(t, none, newData(described, file).Head.Anchor)
 

@@ -30,8 +30,8 @@ func (s *search) failLate() {
 	}
 }
 
-// randomAfter runs a few seeds concurrently, which decide everything after a step except the environment. It
-// accepts the first run that fails with fewer choices than the best so far.
+// randomAfter runs a few seeds concurrently, which decide everything after a step except the environment: the faults
+// and the configuration. It accepts the first run that fails with fewer choices than the best so far.
 func (s *search) randomAfter(step uint64, environment schedule, first int) bool {
 	choosers := make([]choice.Chooser, min(s.Parallel, lateSeeds-first+1))
 	fixed := environment.byKey()

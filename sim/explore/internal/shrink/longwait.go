@@ -43,7 +43,7 @@ func (s *search) addLongWait(environment schedule, maxRuns int) bool {
 	run := newObserver(environment)
 	result := s.Run(run)
 	s.runs++
-	if result.Same || result.Failure != "" { // a failed run ends early, and so does not show the later questions
+	if result.Same || result.Failure != "" { // a failed run ends early, and so does not show the later choices
 		return s.firstFailing([]schedule{environment}) >= 0
 	}
 	var candidates []schedule
@@ -92,7 +92,7 @@ func (s *search) replacePairByLongWait() bool {
 	return s.firstFailing(candidates) >= 0
 }
 
-// maxWaits returns all questions of the given streams with their largest answers.
+// maxWaits returns all choices of the given streams with their largest answers.
 func (s *search) maxWaits(all []questions) []entry {
 	var waits []entry
 	for _, q := range all {

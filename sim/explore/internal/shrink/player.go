@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// player answers from a schedule, and gives the default answer to all other questions. It only reads the
-// schedule, so several players can use one.
+// player answers the questions (choice.Choice) of a run from a schedule, and gives the default answer to all other
+// questions. It only reads the schedule, so several players can use one.
 type player struct {
 	schedule schedule
 	count    uint64             // number of questions

@@ -2,7 +2,7 @@ package shrink
 
 import "slices"
 
-// removeFinely removes episodes, streams and single choices, and lowers the remaining answers.
+// removeFinely removes episodes of faults, streams and single choices, and lowers the remaining answers.
 func (s *search) removeFinely() {
 	for before := -1; before != len(s.best) && !s.spent(); {
 		before = len(s.best)
@@ -15,7 +15,8 @@ func (s *search) removeFinely() {
 	}
 }
 
-// removeCoarsely removes streams, and then searches for a calm or a late failure if many choices are left.
+// removeCoarsely removes streams. If many choices are left, it then searches for the same failure in a run without
+// delays (calm.go), or in a run with only late choices (late.go).
 func (s *search) removeCoarsely() {
 	before := len(s.best)
 	groups := byStream(s.best)

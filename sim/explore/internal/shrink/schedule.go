@@ -9,8 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// schedule holds the non-default choices of a run in the order in which shrinking removes them: sorted by kind,
-// with configuration and faults first, then by stream, then by the number of the question.
+// schedule holds the non-default choices of a run in the order in which shrinking removes them: sorted by kind, with
+// configuration and faults first, then by stream, then by number. A question is a choice without its answer: a stream
+// and a number in it.
 type schedule []entry
 
 // entry is one choice with its answer, which is not 0.

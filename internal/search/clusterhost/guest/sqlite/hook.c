@@ -265,7 +265,9 @@ static int note_timeout(void *timeout, int count, char **values, char **names) {
 	return 0;
 }
 
-// announce_write is announce for a statement that may write; see lockFlag.
+// announce_write is announce for a statement that may write. Outside of a transaction and without a busy timeout, it
+// first takes the exclusive lock in a separate statement, so that the search can run other statements while the lock is
+// held.
 static struct statement *announce_write(const struct library *sqlite, struct session *session, const char *sql) {
 	const char *verb = sql + strspn(sql, " \t\r\n");
 	int timeout = 1;
@@ -405,7 +407,8 @@ static THREAD_LOCAL enum { UNLOCKED, LOCKED, RELEASED } transaction;
 static void note_lock(const struct flock *lock) {
 	bool is_read_mark = lock->l_len == 1 && lock->l_start >= FIRST_READ_MARK && lock->l_start <= LAST_READ_MARK;
 	if (lock->l_type == F_RDLCK && (is_read_mark || lock->l_start == PENDING_BYTE)) transaction = LOCKED;
-	if (lock->l_type == F_WRLCK && is_read_mark) transaction = UNLOCKED; // The mark is only being moved.
+	// SQLite only updates a read mark of its WAL index.
+	if (lock->l_type == F_WRLCK && is_read_mark) transaction = UNLOCKED;
 	if (lock->l_type == F_UNLCK && transaction == LOCKED && (is_read_mark || !lock->l_len)) transaction = RELEASED;
 }
 

@@ -92,7 +92,7 @@ static long call_directly(long number, long a, long b, long c, long d) {
 	return -1;
 }
 
-// PostgreSQL calls these hundreds of times when it starts.
+// PostgreSQL calls these functions hundreds of times when it starts, so they bypass the signal handler.
 EXPORTED ssize_t pread(int fd, void *into, size_t size, off_t offset) {
 	return call_directly(SYS_pread64, fd, (long)into, size, offset);
 }

@@ -87,7 +87,7 @@ void patch_vdso(void) {
 	}
 	size_t size = (uint8_t *)end - base;
 	if (KERNEL(mprotect, base, size, PROT_READ | PROT_WRITE)) give_up(SEALED_VDSO);
-	for (size_t i = 0; i < COUNT(ours); i++) // Nothing needs the headers of the sections any more.
+	for (size_t i = 0; i < COUNT(ours); i++) // The section headers are unused now, so they hold the jumps.
 		if (theirs[i]) redirect_function(theirs[i], (uint8_t *)sections + i * JUMP_SIZE, ours[i].function);
 	KERNEL(mprotect, base, size, PROT_READ | PROT_EXEC);
 }

@@ -6,7 +6,8 @@
 
 static long find(struct target t) { return find_target(&first_path, t.base, t.text, t.flags); }
 
-// is_kept reports whether a change of the file's attributes has an effect. It has no effect on a pipe or on the output.
+// is_kept reports whether a change of the file's attributes has an effect. It has no effect on a pipe or on the guest's
+// standard output.
 static bool is_kept(const struct path *p) { return p->layer != IN_DESCRIPTOR && !S_ISCHR(p->status.st_mode); }
 
 // The path of a descriptor is a link that has to be followed. Any other resolved path has no link, or means the link

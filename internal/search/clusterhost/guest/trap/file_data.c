@@ -133,7 +133,8 @@ long copy_data(struct call *c, int from, int to, const off_t *offset, size_t siz
 	return end_change(copied);
 }
 
-// copy_range implements copy_file_range. Its result does not depend on which layers share a file system on the machine.
+// copy_range implements copy_file_range. Its result does not depend on whether the two real files are on the same file
+// system.
 long copy_range(struct call *c) {
 	int from = c->a[0], to = c->a[2];
 	bool has_both = file_of(from)->layer == IN_DISK && file_of(to)->layer == IN_DISK;

@@ -199,8 +199,8 @@ long get_folder(char *into, size_t size) {
 	return stpcpy(into, name) + 1 - into;
 }
 
-// watch_path implements inotify_add_watch. It watches a copy on the disk, so that nothing on the machine causes an
-// event.
+// watch_path implements inotify_add_watch. It copies the file to the node's disk and watches the copy, so that nothing
+// on the real machine causes an event.
 long watch_path(int fd, const char *text, uint32_t mask) {
 	struct path *p = &first_path;
 	long error = find_existing(p, AT_FDCWD, text, mask & IN_DONT_FOLLOW ? FOLLOW_IF_SLASH : FOLLOW) ?: copy_to_disk(p);

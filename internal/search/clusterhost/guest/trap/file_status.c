@@ -18,7 +18,8 @@ static uint32_t *bucket_of(uint64_t device, uint64_t inode) {
 	return &guest_disk->buckets[(inode + device * 1009) % FILE_BUCKETS];
 }
 
-// find_entry returns the entry of a file, or NULL if the file has no entry.
+// find_entry returns the entry of a file, which has the inode number and the times that the guest sees. It returns NULL
+// if the file has no entry.
 struct shown_file *find_entry(uint64_t device, uint64_t inode) {
 	for (uint32_t at = *bucket_of(device, inode); at; at = guest_disk->files[at - 1].next) {
 		struct shown_file *file = &guest_disk->files[at - 1];

@@ -10,7 +10,7 @@ void note_kernel_change(void) {
 	EACH_TASK(t) mark_signaled(t, false);
 }
 
-// rest_of returns the first part of a message that is not done.
+// rest_of returns the first buffer of a message that is not completely transferred, without its transferred bytes.
 static struct iovec rest_of(const struct transfer *t) {
 	const struct iovec *part = t->message->msg_iov;
 	size_t skipped = t->done;
@@ -88,7 +88,8 @@ static long export_address(struct unix_address *a, void *into, socklen_t *size) 
 	return copy_result(into, size, bytes, a->size);
 }
 
-// call_with_address makes a call that has an imported address in the root of the disk. No other task runs meanwhile.
+// call_with_address makes a call whose socket address was converted from the guest's form. The working folder is the
+// root of the disk during the call, and no other task runs meanwhile.
 static long call_with_address(const struct unix_address *a, struct call c) {
 	if (!has_path(a)) return pass(&c);
 	long before = KERNEL(openat, AT_FDCWD, ".", O_PATH | O_CLOEXEC);

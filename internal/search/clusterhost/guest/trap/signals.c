@@ -1,4 +1,5 @@
-// Signals are real. They are blocked while a task waits, so handlers run only in its turn.
+// Signals are real. They are blocked while a task (a thread or process) waits, so its handlers run only when it is the
+// one task that the host lets run.
 #include "calls.h"
 
 #include <sys/signalfd.h>
@@ -128,7 +129,7 @@ static long effect_of_pending(uint64_t mask) {
 	const uint64_t harmless = BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT);
 	uint64_t pending = 0;
 	KERNEL(rt_sigpending, &pending, sizeof pending);
-	if (watches_spins) mask |= BIT(SIGSEGV); // A tick of spins.c may come at any moment.
+	if (watches_spins) mask |= BIT(SIGSEGV); // The timer of spins.c may send it at any moment.
 	for (pending &= ~mask; pending; pending &= pending - 1) {
 		int signal = __builtin_ctzll(pending) + 1;
 		const struct action *a = action_of(signal);

@@ -31,7 +31,8 @@ static bool move_descriptors(void) {
 	return true;
 }
 
-// die_with_host makes the kernel kill all processes of the guest when the host's end of the lifeline is closed.
+// die_with_host makes the kernel kill all processes of the guest when the host closes its end of the lifeline, a pipe
+// that stays open while the host lives.
 static void die_with_host(int group) {
 	KERNEL(fcntl, OWN(LIFELINE_FD), F_SETOWN, -group);
 	KERNEL(fcntl, OWN(LIFELINE_FD), F_SETSIG, SIGKILL);
@@ -46,8 +47,8 @@ static void pin(void) {
 	KERNEL(sched_setaffinity, 0, sizeof set, set);
 }
 
-// find_task continues the turn of the thread that has called execve, which is now the main thread. The other threads
-// have ended.
+// find_task finds the entry of the thread that has called execve, which is now the main thread, and lets it continue to
+// run. The other threads have ended.
 static void find_task(int pid) {
 	EACH_TASK(t) {
 		if (t->pid != pid) continue;

@@ -4,7 +4,8 @@
 #include <linux/futex.h>
 #include <sched.h>
 
-// The kernel would clear this word after the last turn of the thread, so the library does it.
+// The kernel would clear this word (CLONE_CHILD_CLEARTID) only after the exiting thread has let the next thread run,
+// which is not deterministic. So the library clears it.
 THREAD_LOCAL int *cleared_at_exit;
 
 // start_thread returns the real ID of the new thread.

@@ -3,7 +3,8 @@
 
 #include <sys/mman.h>
 
-// copy_message copies between some bytes and the part of the message that is not done, in the transfer's direction.
+// copy_message copies between some bytes and the part of the message that is not transferred yet, in the transfer's
+// direction.
 void copy_message(const struct transfer *t, void *bytes, size_t size) {
 	size_t skipped = t->done;
 	for (const struct iovec *part = t->message->msg_iov; size; part++) {

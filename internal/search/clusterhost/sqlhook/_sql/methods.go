@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// seededHandle is what is known of a DB.
+// seededHandle is what the hook knows of a DB. The prefix "seeded" keeps added names apart from package sql's own.
 type seededHandle struct {
 	seededSession
 	isKnown, isCompared bool

@@ -25,15 +25,17 @@ type delay struct {
 	Overtakers []trace.Site
 }
 
-// delays returns the last delays of a race that have a line in the code under test. Unfinished shrinking leaves many
-// stalls of other tasks, which must not displace the last stall of the task that has failed.
+// delays returns the last delays among the choices of r, the selected events of a failed run, that have a line in the
+// code under test. Unfinished shrinking leaves many stalls of other tasks, which must not displace the last stall of
+// the task that has failed.
 func delays(o explore.Outcome, kept explore.Choices, r race.Race) (all []delay) {
 	for _, c := range r.Choices {
 		if site, ok := SiteOf(o, c); ok {
 			all = append(all, delay{c, site, overtakers(o, r, c, site)})
 		}
 	}
-	// Drop stalls before site faults: a short stall often only preserves the run's order, and explains little.
+	// Drop stalls before the faults that were injected at call sites: a short stall often only preserves the run's
+	// order, and explains little.
 	isStall := func(d delay) bool { return !strings.Contains(d.Choice.Key, " site ") }
 	for len(all) > maxDelays {
 		i := max(slices.IndexFunc(all, isStall), 0)

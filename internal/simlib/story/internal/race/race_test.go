@@ -66,7 +66,7 @@ func TestTheRaceHasTheEventsOfADelayButNoRoutineEvents(t *testing.T) {
 	require.Equal(t, trace.Fail, r.events[race.Anchor].Kind)
 }
 
-func TestATimeoutShowsTheTaskThatIsStuckAndNoCoincidence(t *testing.T) {
+func TestATimeoutShowsTheStuckTaskAndNoUnrelatedEvent(t *testing.T) {
 	r := &recorder{}
 	sent := r.add(1, "g1", trace.Send, 0, "g1 → c1 item")
 	r.add(2, "c1", trace.Deliver, sent, "g1 → c1 item")
@@ -117,7 +117,7 @@ func TestAHistoryIsAnchoredAtItsWrongResponseAndNamesTheCaller(t *testing.T) {
 	require.NotContains(t, r.texts(race), "broken", "the end of the run, where the history is checked, says nothing")
 }
 
-func TestClientsAreNamedOnlyIfTheNameIsTheirOwn(t *testing.T) {
+func TestAClientIsNamedOnlyIfItsTaskOrNodeIdentifiesIt(t *testing.T) {
 	r := &recorder{}
 	var operations []trace.Operation
 	for i, call := range []struct {
@@ -134,7 +134,7 @@ func TestARunWithoutATraceHasNoRace(t *testing.T) {
 	require.Equal(t, Race{Anchor: -1, Differs: -1}, Find(explore.Outcome{Failure: &explore.Failure{}}, nil, nil))
 }
 
-func TestRelevantEventsTakeThePlaceOfGuesses(t *testing.T) {
+func TestEventsMarkedRelevantReplaceTheHeuristicSelection(t *testing.T) {
 	r := &recorder{}
 	r.add(1, "db", trace.Fault, 0, "a reply is lost")
 	r.step(2, "db", 0, "UPDATE accounts", "SELECT 1")

@@ -17,9 +17,9 @@ const (
 	minShare   = 0.6 // of the best score, for a fact to count as related
 )
 
-// addRelated chooses the facts before the anchor that share most with the failure's message. A shared word scores
-// higher if few facts contain it, and only half on nodes other than the failure's node. Among facts that differ only
-// in numbers, the highest score wins, and the latest fact breaks a tie.
+// addRelated chooses the facts that share most with the failure's message, among the facts before anchor, the event at
+// which the failure shows. A shared word scores higher if few facts contain it, and only half on nodes other than the
+// failure's node. Among facts that differ only in numbers, the highest score wins, and the latest fact breaks a tie.
 func (s selection) addRelated(failure *explore.Failure, anchor int) {
 	type candidate struct {
 		event  int

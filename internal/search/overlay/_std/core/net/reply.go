@@ -56,7 +56,7 @@ type nodeStack [48]uintptr
 const maxNodeStacks = 256
 
 // sendCallers sends the writer's stack to the host, if the host has asked for stacks. The host asks in all runs of a
-// test, because a run that is described for a report would otherwise differ from the others. c.out is locked.
+// test, because the run that collects details for a report would otherwise differ from the others. c.out is locked.
 func (c *nodeConnection) sendCallers() {
 	if c.stacks == nil {
 		return

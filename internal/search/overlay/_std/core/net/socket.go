@@ -64,8 +64,8 @@ type memorySocket struct {
 //go:norace
 func (s *memorySocket) isClosed() bool { return s.closed }
 
-// refusesSettings reports whether deadlines, options and shutdowns fail. In replays of the first model of the machine
-// they succeed even after Close, because the numbers of the recorded delays include the points of these calls.
+// refusesSettings reports whether deadlines, options and shutdowns fail. In replays from the first version of the
+// simulated machine they succeed even after Close, because the recorded delays count the points of these calls.
 func (s *memorySocket) refusesSettings() bool { return s.isClosed() && !seededFirstModel() }
 
 // memoryQueue is what waits to be read: bytes, connections to accept, or datagrams.

@@ -13,7 +13,7 @@ import (
 	"unsafe"
 )
 
-// seededUnresolved stands for the path of a file that the guard cannot resolve. No zone contains it.
+// seededUnresolved stands for the path of a file that the guard cannot resolve. It is in no shm.Zone.
 const seededUnresolved = "a file whose path the system does not tell"
 
 var seededGuardState struct {

@@ -132,7 +132,7 @@ func seededNextDeadline(gp *g) (next seededDeadline) {
 	return next
 }
 
-// tag returns the value of shm.Visit.Timer.
+// tag returns the value of shm.Visit.Timer for the deadline.
 func (d seededDeadline) tag() uint8 {
 	if d.timer == 0 {
 		return 0

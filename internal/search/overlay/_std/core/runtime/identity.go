@@ -8,7 +8,7 @@ import _ "unsafe"
 type seededG struct {
 	id     uint32 // see seededIdentify
 	parent uint32 // the id of the goroutine that has started it, or 0
-	// These count from the beginning of the test.
+	// These are counters, which start at the beginning of the test.
 	children uint32
 	timers   uint32
 	points   uint32

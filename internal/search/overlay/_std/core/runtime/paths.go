@@ -84,8 +84,8 @@ func seededPortablePath(name string) (start, path string) {
 	return "", path
 }
 
-// seededVisitPaths records a visit for each object of an operation. The site includes the operation, so each step of
-// os.WriteFile has its own site, as does the cleanup of t.TempDir, which has no line of the module.
+// seededVisitPaths records a shm.Visit for each object of an operation. Visit.Site includes the operation, so each step
+// of os.WriteFile has its own site, as does the cleanup of t.TempDir, which has no line of the module.
 func seededVisitPaths(gp *g, frame uintptr, operation string, access shm.Access, objects *[shm.MaxObjects]uint64) {
 	v, _ := seededVisitAt(gp, frame)
 	v.Site = (v.Site*62+v.Dependency)*62 + seededLineHash(operation, 0)

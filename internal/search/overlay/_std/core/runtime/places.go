@@ -10,7 +10,7 @@ import (
 	"unsafe"
 )
 
-// seededMaxPlaceFrames bounds the search for the lines of a place.
+// seededMaxPlaceFrames bounds the search for a place: a point's two innermost lines outside of the standard library.
 const seededMaxPlaceFrames = 24
 
 // seededLine is a line outside of the standard library. The zero value stands for none.

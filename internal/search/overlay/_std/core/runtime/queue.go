@@ -10,7 +10,7 @@ const (
 	// At most this many delays last for seededMaxYield steps. Beside polling loops, more would use up all steps.
 	seededMaxExpired = 8
 	seededMinYield   = 100   // steps; the limit of later delays
-	seededMaxRanked  = 20000 // steps of the run after which no goroutine has a rank
+	seededMaxRanked  = 20000 // steps of the run after which no goroutine has a rank (a lowered priority)
 
 	seededStepsAfterFailure = 2000
 	seededTimeAfterFailure  = 600e9 // ns; the default timeout of go test

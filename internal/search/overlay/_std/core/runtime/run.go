@@ -202,7 +202,7 @@ func seededNote(line string) {
 //go:linkname seededOn
 func seededOn() bool { return seeded.on }
 
-// seededFirstModel reports whether the run replays a failure that was recorded under the first model of the machine.
+// seededFirstModel reports whether the run replays a failure from the first version (model) of the simulated machine.
 //
 //go:linkname seededFirstModel
 func seededFirstModel() bool { return seeded.on && seeded.run.Flags&shm.FlagFirstModel != 0 }

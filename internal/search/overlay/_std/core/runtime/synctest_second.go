@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: synctest.Test in replays of failures from the first two machine models. There
-// it is part of the program's bubble. Its clock begins in 2000, and moves only while all goroutines wait.
+// Added to package runtime by windtunnel: synctest.Test in replays from versions 1 and 2 of the simulated machine.
+// There it is part of the program's bubble. Its clock begins in 2000, and moves only while all goroutines wait.
 
 package runtime
 

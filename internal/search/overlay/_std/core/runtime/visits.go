@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: what a search learns from a run. None of it changes the run.
+// Added to package runtime by windtunnel: the log of points (visits) that guides a search. It does not change the run.
 
 package runtime
 

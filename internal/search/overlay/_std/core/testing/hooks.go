@@ -69,7 +69,7 @@ func seededSelect(m *M) {
 	if len(os.Args) > 1 && os.Args[1] == "-test.run="+shm.AllTests {
 		os.Args[1] = "-test.run=" + pattern
 	}
-	if strings.Contains(name, shm.NeighborSeparator) { // For a group, the pattern selects the members.
+	if strings.Contains(name, shm.NeighborSeparator) { // Several tests share the run.
 		seededNeighbors.selected, m.examples, m.fuzzTargets = true, nil, nil
 		return
 	}

@@ -23,7 +23,7 @@ func init() { seededServeSocket = memorySystemCall }
 
 const (
 	memorySendmmsg = 307*goarch.IsAmd64 + 269*goarch.IsArm64
-	memoryMaxParts = 1024 // of a message, and messages of a call
+	memoryMaxParts = 1024 // the most buffers in a message, and the most messages in a call
 )
 
 // memorySystemCall simulates a system call on a socket in memory. See syscall.seededSocketCall for the arguments.

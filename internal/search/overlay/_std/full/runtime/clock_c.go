@@ -11,7 +11,7 @@ import (
 type seededTimeOfC struct {
 	thread     uint64 // the thread on which a goroutine of the simulation runs C code, or 0
 	wall, mono int64  // the clocks of that goroutine, in ns
-	// C code sets these to 1.
+	// C code sets each of these flags to 1 when it does what the name says.
 	readsClock, readsRealClock, waitsRealTime uint64
 }
 

@@ -274,7 +274,7 @@ func seededIsBorrowable(path string) bool {
 	return seededIsBelow(path, "/etc", "/usr", "/bin", "/sbin", "/lib", "/lib64")
 }
 
-// borrow leaves the rest of the path to the kernel. The call only reads.
+// borrow lets a call that only reads use the real machine's file. The kernel resolves the rest of the path.
 func (w *seededWalk) borrow() (path, errno uintptr) {
 	if w.resolved() == seededString(seededDisk.program) {
 		w.end = w.root

@@ -145,7 +145,7 @@ func (r *seededRewinder) listAreas() bool {
 	return pages <= seededMaxPages
 }
 
-// seededRewind is the first function of the rewinder. It makes a run for each request.
+// seededRewind is the first function of the rewinder process. It starts a run for each request of the host.
 //
 //go:nosplit
 func seededRewind() {
