@@ -23,7 +23,7 @@ type Node struct {
 	paused      bool
 	pausedSince time.Duration   // when the node was paused
 	delayed     time.Duration   // see Delayed
-	delays      []time.Duration // the start times of the site faults that are delaying the node's tasks now
+	delays      []time.Duration // when each fault at a call site began that is delaying a task of the node
 	ready       []*task         // tasks that became ready while the node was paused
 	stalls      *StallWeights   // nil: tasks are never late
 	wall        wallClock

@@ -18,11 +18,11 @@ type stream struct {
 	final      bool
 	broken     error
 
-	opened, ended           int64 // the windows in which it was opened and closed, by the job's clock
-	firstWindow, lastWindow int64 // the windows of its first and last applied entry, once next > 1
-	lastCounted             int64 // the last window in which it was counted, if covered > 0
-	covered                 uint64
-	merged                  uint64
+	opened, ended           int64  // the windows in which it was opened and closed, by the job's clock
+	firstWindow, lastWindow int64  // the windows of its first and last applied entry, once next > 1
+	lastCounted             int64  // the last window that has added to covered
+	covered                 uint64 // the number of windows that contain entries of the stream
+	merged                  uint64 // the sum of Entry.Merged
 
 	closed    bool
 	due       Due

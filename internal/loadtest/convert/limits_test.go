@@ -55,7 +55,9 @@ func TestBodiesBeyondTheLimitsLeaveTheOtherOperations(t *testing.T) {
 	for i := range 4096 {
 		fields = append(fields, fmt.Sprint("field", i))
 	}
-	post := func(media string) string { return "{post: {requestBody: {content: {application/json: " + media + "}}}}" }
+	post := func(media string) string {
+		return "{post: {requestBody: {content: {application/json: " + media + "}}}}"
+	}
 	a, err := readOpenAPI([]byte("{openapi: 3.0.0, paths: {/large: "+
 		post("{schema: {required: ["+strings.Join(fields, ",")+"]}}")+", /small: "+post("{example: {item: tea}}")+"}}"),
 		"a.yaml")

@@ -177,7 +177,8 @@ func TestInterruptedRequestsMayHaveFailed(t *testing.T) {
 	}
 }
 
-func TestAWorkflowThatLacksAValueFailsTheTarget(t *testing.T) {
+// A workflow cannot start if a response has lacked a value that it needs, such as a token. That is the target's fault.
+func TestAWorkflowThatCannotStartFailsTheJob(t *testing.T) {
 	e := withLoss(stats.Line{}, false)
 	r := e.Result
 	r.State = protocol.JobPartial

@@ -15,7 +15,7 @@
 //
 // Two further kinds of connections are allowed. The C library may look up users at the sockets of nscd, systemd and
 // SSSD. A socket that is bound to 127.87.84.1 may reach any port of that address, which the overlay uses for its
-// stand-in sockets. A Unix socket that was renamed after its creation counts as the socket of a real server.
+// own sockets. A Unix socket that was renamed after its creation is refused, even if the test has created it.
 //
 // A write through a bind mount counts as a write to its source. A hard link to a closed file fails as it does between
 // file systems. io_uring is turned off, because its operations could not be seen. A signal without SA_RESTART can fail
