@@ -48,9 +48,10 @@ func (h *History) Resolve() {
 // without a response ends with its effect, or after everything else, and has the output NoAnswer. contradicted
 // is an operation that took effect although its client got the response that it did not happen.
 func (h *History) checked() (operations []porcupine.Operation, contradicted *trace.Operation) {
+	// Len takes the lock, too. Each lock is a scheduling point that stored failures of clusters count.
+	operations = make([]porcupine.Operation, 0, h.Len())
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	operations = make([]porcupine.Operation, 0, len(h.calls))
 	for _, op := range h.calls {
 		effect := op.Effect != (trace.Stamp{})
 		converted := porcupine.Operation{ClientId: op.Client, Input: op.Input, Call: op.Called.Position}
