@@ -168,7 +168,7 @@ func TestEachTestedGoSearchesAModule(t *testing.T) {
 			t.Setenv("GOTOOLCHAIN", release)
 			enterHall(t, sourceTree{"seat/a.go": racySeat})
 			findsTheSeatTakenTwice(t, "./tests", "--shrink=0")
-			file, err := explore.ReadFile(onlyFailure(t, "tests/testdata/failures"))
+			file, err := explore.ReadFile(onlyFailureFile(t, "tests/testdata/failures/*.json"))
 			require.NoError(t, err)
 			require.Equal(t, release, file.Go)
 		})
