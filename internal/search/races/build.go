@@ -43,8 +43,8 @@ func Validate(settings journey.Settings, with run.With) error {
 	}
 	_, noServers := with.ServiceServers()
 	if settings.Instances > 1 && with.HasSQLite() {
-		return errors.New("--instances needs --with postgres or mysql: each instance would have its own file of " +
-			"SQLite; let one instance start several processes")
+		return errors.New("--instances needs --with postgres, mysql or redis: each instance would have its own " +
+			"file of SQLite; let one instance start several processes")
 	}
 	_, _, noProgram := goPackages(settings)
 	_, noVariable := run.Expand(settings.Args...)

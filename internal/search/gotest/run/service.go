@@ -19,7 +19,7 @@ func (t Test) StartService(ctx context.Context, p overlay.Run, o Options, servic
 }
 
 // ServiceServers returns the servers in the form that the driver of windtunnel races needs. It returns an error unless
-// they have exactly one SQL database, whose data the driver compares.
+// there is a server, and at most one SQL database. The driver compares its data, and the keys of Redis.
 func (w With) ServiceServers() (all []journey.Server, err error) {
 	servers, err := w.servers()
 	if unknown, ok := errors.AsType[unknownServerError](err); ok {
@@ -40,7 +40,7 @@ func (w With) ServiceServers() (all []journey.Server, err error) {
 			databases[[2]string{s.Name, login.Database}] = true
 		}
 	}
-	if len(databases) == 0 {
+	if len(all) == 0 {
 		return nil, errors.New(journey.NameADatabase)
 	} else if len(databases) > 1 {
 		return nil, fmt.Errorf("--with names %d SQL databases, must name only the one that is compared", len(databases))
@@ -51,10 +51,8 @@ func (w With) ServiceServers() (all []journey.Server, err error) {
 // OrAnySQLite returns the servers of a service whose user may have named no database. The service is still started
 // then, because only a run shows which SQLite file it opens.
 func (w With) OrAnySQLite() With {
-	servers, err := w.servers()
-	isSQL := func(s nodes.LocalServer) bool { return s.IsSQLite() || len(s.Logins) > 0 }
-	if err == nil && w.Setup == "" && !slices.ContainsFunc(servers, isSQL) {
-		w.Servers = append(slices.Clip(w.Servers), sqliteScheme)
+	if len(w.Servers) == 0 && w.Setup == "" {
+		w.Servers = []string{sqliteScheme}
 	}
 	return w
 }

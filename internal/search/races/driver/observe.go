@@ -102,6 +102,10 @@ func (s *service) writeMark(files *sqliteWatch) string {
 	if s.SQL.Kind == control.SQLite {
 		return files.mark()
 	}
+	if s.database == nil { // The command takes this request as proof that the traffic was recorded up to the mark.
+		s.host.PingRedis(s.Redis[0])
+		return ""
+	}
 	if s.postgres != nil { // Only a transaction that writes takes an ID.
 		return s.postgres.Query("SELECT txid_snapshot_xmax(txid_current_snapshot())")[0][0]
 	}

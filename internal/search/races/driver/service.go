@@ -24,7 +24,7 @@ type service struct {
 	// At most one of these is set.
 	postgres *cluster.Postgres
 	mysql    *cluster.MySQL
-	database *cluster.Node // the node of postgres or mysql, or the node that stands for SQLite
+	database *cluster.Node // the node of postgres or mysql, or the node that stands for SQLite; nil with only Redis
 	first    *cluster.Node // the instance that gets the steps of journeys
 	// routes has an entry of load.Target.Resolve for each instance. Requests keep the host of the journey, on which
 	// cookies and redirects depend.
@@ -113,6 +113,7 @@ func (s *service) startServers(c *cluster.Cluster, spec journey.Spec) (nodes []s
 			Node: host, Ignored: calls, HasMailbox: spec.Settings.MailTLS && spec.Settings.IsBuiltIn(host),
 		})
 	}
+	s.SQL.Ignored = tables // Without an SQL database, each of these is reported as a name that matches nothing.
 	for _, server := range spec.Servers {
 		if server.Kind == control.SQLite {
 			s.database = c.Add(server.Node)

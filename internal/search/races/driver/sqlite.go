@@ -21,6 +21,8 @@ type sqliteWatch struct {
 	host    *dbstate.Host
 	server  journey.Server // zero unless the compared database is SQLite
 	service string         // the name of the service's node
+	// hasOnlyRedis says that the user has named no SQL database, so the service must not write one.
+	hasOnlyRedis bool
 
 	sqliteUse
 	sums string // the checksums of the tables at the latest mark; empty before the first mark
@@ -37,7 +39,9 @@ type sqliteUse struct {
 }
 
 func newSQLiteWatch(t *testing.T, spec journey.Spec) *sqliteWatch {
-	w := &sqliteWatch{host: &dbstate.Host{T: t}, service: instanceName(spec.Settings, 0)}
+	w := &sqliteWatch{
+		host: &dbstate.Host{T: t}, service: instanceName(spec.Settings, 0), hasOnlyRedis: spec.HasOnlyRedis(),
+	}
 	for _, server := range spec.Servers {
 		if server.Kind == control.SQLite {
 			w.server = server
@@ -66,17 +70,16 @@ func (w *sqliteWatch) report(t *testing.T, atStart string) {
 	for _, name := range found.Streams {
 		w.changed = append(w.changed, string(name))
 	}
-	compared := ""
-	if w.server.Kind == control.SQLite {
+	compared, isSQLite := w.server.File, w.server.Kind == control.SQLite
+	if isSQLite {
 		w.mark()
-		compared = w.server.File
-		if problem := w.problem(compared); problem != "" {
-			if !t.Failed() { // The message of a failure already has the service's output.
-				problem += atStart
-			}
-			records.Unjudged.Send(journey.NoDatabase, problem)
-			t.Fail()
+	}
+	if problem := w.problem(compared); problem != "" && (isSQLite || w.hasOnlyRedis && w.changed != nil) {
+		if !t.Failed() { // The message of a failure already has the service's output.
+			problem += atStart
 		}
+		records.Unjudged.Send(journey.NoDatabase, problem)
+		t.Fail()
 	}
 	for _, name := range w.others(compared) {
 		records.Gap.Send("the SQLite database "+name, "search again with --with sqlite:"+name+" as the only database")

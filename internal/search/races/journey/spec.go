@@ -57,11 +57,16 @@ const NoDatabase = "(database)"
 
 // NameADatabase is the text of the record NoDatabase if the service has opened no file of SQLite.
 const NameADatabase = "--with must name the database that is compared: write --with sqlite:FILE, --with postgres, " +
-	"--with mysql, or its URL"
+	"--with mysql, --with redis, or its URL"
 
 // HasSQLite reports whether the database that is compared is a file of the service.
 func (s Spec) HasSQLite() bool {
 	return slices.ContainsFunc(s.Servers, func(server Server) bool { return server.Kind == control.SQLite })
+}
+
+// HasOnlyRedis reports whether the service has no SQL database.
+func (s Spec) HasOnlyRedis() bool {
+	return !slices.ContainsFunc(s.Servers, func(server Server) bool { return server.Kind != control.Redis })
 }
 
 // A Mark ends a period of a journey that is sent once. The first mark ends the start of the service. The second mark

@@ -90,8 +90,10 @@ func (r *Reader) Begin(s Service, shift bool) equivalence.State {
 		r.db = mysqlDialect{}
 	case control.SQLite:
 		r.db = sqliteDialect{}
-	default:
+	case control.Postgres:
 		r.db = postgresDialect{}
+	default:
+		r.db = noSQLDialect{}
 	}
 	r.connect()
 	if shift {

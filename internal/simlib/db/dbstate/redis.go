@@ -47,6 +47,13 @@ func (r *Reader) readRedis(server Server) equivalence.Table {
 	}
 }
 
+// PingRedis sends a command without an effect to a server. An error ends the test.
+func (h *Host) PingRedis(server Server) {
+	if _, err := evalRedis(server, "return 0"); err != nil {
+		h.T.Fatalf("cluster: ping %s: %v", server.Node, err)
+	}
+}
+
 func evalRedis(server Server, script string, args ...string) ([]string, error) {
 	conn, err := net.DialTimeout("tcp", server.address(control.RedisPort), recoveryTime)
 	if err != nil {

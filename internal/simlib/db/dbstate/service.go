@@ -13,12 +13,20 @@ import (
 
 // Service describes one start of a service.
 type Service struct {
-	SQL      Server
+	SQL      Server        // Its Node is empty if the service has only Redis.
 	Redis    []Server      // without replicas and Sentinels
 	StandIns []Server      // Fakes of external hosts. Their field Ignored has patterns for the HOST/PATH of calls.
 	Quiet    time.Duration // how long the data must stay unchanged before it is read, if the user has set that, or 0
 	// Disturbed has the nodes that may crash while requests are retried. If it is nil, all nodes may crash.
 	Disturbed []string
+}
+
+// MainDatabase returns the node of the SQL database, or else the node of the first Redis.
+func (s Service) MainDatabase() string {
+	if s.SQL.Node == "" {
+		return s.Redis[0].Node
+	}
+	return s.SQL.Node
 }
 
 // Server is a node whose data is compared.

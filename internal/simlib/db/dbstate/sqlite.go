@@ -3,33 +3,18 @@ package dbstate
 import (
 	"encoding/json"
 	"errors"
-	"net"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
-	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlite"
 )
 
 // sqliteDialect reads and restores an SQLite database through the cluster's host, which has the database file.
-type sqliteDialect struct{}
-
-// noConn is a placeholder for the connection of an SQLite session, which needs no connection.
-type noConn struct{ net.Conn }
-
-func (noConn) Close() error                { return nil }
-func (noConn) SetDeadline(time.Time) error { return nil }
-
-func (sqliteDialect) openSession(*Reader) *session {
-	return &session{noConn{}, func(string) ([]dbwire.Rows, error) { return nil, nil }}
-}
-
-func (sqliteDialect) hasSpareConnection(*Reader) bool              { return false }
-func (sqliteDialect) isUnchanged(*Reader, *equivalence.State) bool { return false }
+type sqliteDialect struct{ noServer }
 
 // ReadSQLite returns the content of the file that a node stands for; see control.ReadSQLite.
 func (h *Host) ReadSQLite(node string, maxBytes int, omitted []string) (content sqlite.Content, _ error) {

@@ -143,9 +143,9 @@ func (c *Check) sendPlanned(p Plan, responses []equivalence.Response) {
 func (c *Check) sendAfterPause(request Request) equivalence.Response {
 	const pause = 2 * time.Minute // longer than the window of a rate limiter that counts by the minute
 	time.Sleep(pause)
-	c.Host.Do(control.Request{Action: control.ForgetCalls, Node: c.Data.Service.SQL.Node})
+	c.Host.Do(control.Request{Action: control.ForgetCalls, Node: c.Data.Service.MainDatabase()})
 	response := request.Send()
-	if len(c.Host.Do(control.Request{Action: control.Calls, Node: c.Data.Service.SQL.Node}).Streams) == 0 {
+	if len(c.Host.Do(control.Request{Action: control.Calls, Node: c.Data.Service.MainDatabase()}).Streams) == 0 {
 		return equivalence.Response{}
 	}
 	return response

@@ -1,0 +1,38 @@
+package manual_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+const redisService = " --with=redis -- /usr/bin/python3 only_redis.py"
+
+func TestRacesFindsALostUpdateInAServiceWithOnlyRedis(t *testing.T) {
+	need.Redis(t)
+	s := newSQLiteService(t, "deposit")
+	printed := s.search(1, redisService)
+	assert.Contains(t, printed, "SET balance 10")
+	replay := regexp.MustCompile("windtunnel (test --replay.*)").FindStringSubmatch(printed)
+	require.NotNil(t, replay, printed)
+	assert.Contains(t, s.run(1, strings.Fields(replay[1])...), "identical")
+	assert.Contains(t, newSQLiteService(t, "add").search(0, "--instances=2"+redisService), allOrders)
+}
+
+func TestRacesWithOnlyRedisRefusesWhatItWouldNotCompare(t *testing.T) {
+	need.Full(t)
+	need.Redis(t)
+	assert.Contains(t, newSQLiteService(t, "cache").races(2, "app.db wal 5", "--with=redis"), "pass --with sqlite:app.db")
+	assert.Contains(t, newSQLiteService(t, "add").search(2, "--ignore=balance"+redisService), `begin with "redis:"`)
+}
+
+func TestRacesTellsAQuotaInRedisFromARateLimiter(t *testing.T) {
+	need.Full(t)
+	need.Redis(t)
+	assert.Contains(t, newSQLiteService(t, "claim").search(0, redisService), allOrders)
+}
