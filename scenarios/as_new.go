@@ -105,7 +105,7 @@ func mayDiffer() []string {
 		"core.Mailbox.items", "rpc.coders", "len(rpc.calls.slots)", "rpc.calls.free", "manager.Manager.encoded",
 		"worker.Worker.encoded",
 		// Bounded lists that remain after their jobs have expired.
-		"gate.members.before", "gate.term.nextTries", "queue.Queue.turns", "manager.Manager.former",
+		"gate.members.before", "gate.term.nextTries", "queue.Queue.turns", "manager.Manager.lostWorkers",
 		"manager.Manager.idleJobs", "worker.tombstones",
 	}
 }

@@ -35,7 +35,7 @@ func nameTakenWhileCutOff() *Scenario {
 	return &Scenario{
 		ID: "name-taken-while-cut-off", Family: "fencing and zombies",
 		Line: "a worker is cut off, and another process takes its name: " +
-			"what the older one sends later counts for its own attempt, or is refused",
+			"what the earlier one sends later counts for its own attempt, or is refused",
 		Shape: shortTimeoutShape(2, 2),
 		Faults: []sim.FaultKind{
 			sim.FaultPartitionPartial, sim.FaultPartitionOneWay, sim.FaultHold, sim.FaultPause,

@@ -34,22 +34,22 @@ func sameName() *Scenario {
 	return &Scenario{
 		ID: "same-name-idle", Family: "fencing and zombies",
 		Line: "a second worker or manager registers under a name in use while no job runs: " +
-			"the older worker is notified and ends, and the newer manager stands by",
+			"the earlier worker is notified and ends, and the newer manager stands by",
 		Shape:      shape,
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultHold},
 		FaultsFrom: 2 * time.Second, FaultsUntil: 5 * time.Second,
 		Invariants: []string{invariant.Liveness, invariant.Capacity},
-		Sometimes:  []string{"an older worker ended", "a manager stood by", "a job was COMPLETED"},
+		Sometimes:  []string{"an earlier worker ended", "a manager stood by", "a job was COMPLETED"},
 		Body: func(s *Stage) {
-			older, newer := topo.Worker(0, 0), "w-other"
+			earlier, newer := topo.Worker(0, 0), "w-other"
 			ofWorker := check.Draw(s.Run, "a worker is started twice", true, false)
 			if !ofWorker {
-				older, newer = topo.Manager(0), otherManager
+				earlier, newer = topo.Manager(0), otherManager
 			}
 			registered := !ofWorker // either manager may be the first
 			s.watch(func(o check.Observation) {
 				f, ok := o.Event.(fact.Heartbeat)
-				registered = registered || ok && f.Answered && o.Node == older
+				registered = registered || ok && f.Answered && o.Node == earlier
 			})
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.sleep(env, time.Second)
@@ -59,24 +59,25 @@ func sameName() *Scenario {
 				s.sleep(env, check.Draw(s.Run, "the other boots after", time.Second, 10*time.Millisecond))
 				s.Host.Boot(newer, func(env core.Env) {
 					if ofWorker {
-						s.cluster.RunWorker(env, 0, newer, older)
+						s.cluster.RunWorker(env, 0, newer, earlier)
 					} else {
 						s.cluster.RunManager(env, 0, newer)
 					}
 				})
-				s.World.SetPeerName(s.World.Node(newer), older)
+				s.World.SetPeerName(s.World.Node(newer), earlier)
 				s.sleep(env, 4*time.Second+endsWhenReplaced)
 				switch {
 				case !ofWorker:
-					if !s.World.Node(older).HasTasks() || !s.World.Node(newer).HasTasks() {
+					if !s.World.Node(earlier).HasTasks() || !s.World.Node(newer).HasTasks() {
 						s.Run.Errorf("one of two managers has ended")
 					}
-				case s.World.Node(older).HasTasks():
-					s.Run.Errorf("%s runs %v after another process of its name has registered", older, endsWhenReplaced)
+				case s.World.Node(earlier).HasTasks():
+					s.Run.Errorf("%s runs %v after another process of its name has registered",
+						earlier, endsWhenReplaced)
 				case !s.World.Node(newer).HasTasks():
 					s.Run.Errorf("%s has ended, and it is the newer one", newer)
 				default:
-					s.Run.Reached("an older worker ended")
+					s.Run.Reached("an earlier worker ended")
 				}
 				s.mustComplete(env, c, []protocol.JobSpec{s.job("j", 20, time.Second)})
 				s.waitForRemoval(env)

@@ -144,7 +144,7 @@ func sameNameTwice() *Scenario {
 	return &Scenario{
 		ID: "same-name-twice", Family: "fencing and zombies",
 		Line: "a second worker registers under the name of one that runs load: " +
-			"the newer one stays, the older one stops, and no load is sent twice",
+			"the newer one stays, the earlier one stops, and no load is sent twice",
 		Shape:      shortTimeoutShape(2, 2),
 		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation, invariant.Capacity, invariant.Liveness},
 		Sometimes:  []string{"a worker was displaced", "a successor was opened", "a job was COMPLETED"},

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -244,7 +245,7 @@ func TestNodesThatDialEachOtherAtOnceKeepBothConnections(t *testing.T) {
 	require.Equal(t, 2, connected)
 }
 
-func TestOlderConnectionFromTheSameNodeStillServes(t *testing.T) {
+func TestEarlierConnectionFromTheSameNodeStillServes(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	var received []got
 	b := w.AddNode("b", sink(w, "tcp", &received))

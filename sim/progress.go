@@ -49,7 +49,7 @@ func (w *World) checkProgress() {
 	if w.limited || !w.patience.isOver(w.now-p.idleAt, w.step-p.idleStep) {
 		return
 	}
-	if w.schedule.hasOlder(p.arrivals, w.config.Limit) {
+	if w.schedule.hasEarlier(p.arrivals, w.config.Limit) {
 		p.idleStep, p.idleAt = w.step, w.now
 		return
 	}

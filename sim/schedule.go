@@ -164,8 +164,8 @@ func (s *schedule) rebuild(items []item) {
 	}
 }
 
-// hasOlder reports whether a pending item is due by limit, and has an arrival number of at most arrival.
-func (s *schedule) hasOlder(arrival uint64, limit time.Duration) bool {
+// hasEarlier reports whether a pending item is due by limit, and has an arrival number of at most arrival.
+func (s *schedule) hasEarlier(arrival uint64, limit time.Duration) bool {
 	return slices.ContainsFunc(s.items, func(it item) bool {
 		return it.gen == it.ticket.gen && it.ticket.pending && it.arrival() <= arrival && it.due <= limit
 	})

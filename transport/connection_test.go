@@ -278,15 +278,15 @@ func TestConnectionsAreBounded(t *testing.T) {
 func TestRepliesGoToTheNodeThatConnectedLast(t *testing.T) {
 	server := newNode(t, transport.Config{Name: "server"})
 	e := listen(t, server)
-	older, newer := newNode(t, transport.Config{Name: "twin"}), newNode(t, transport.Config{Name: "twin"})
-	olderEnd, newerEnd := listen(t, older), listen(t, newer)
-	send(t, olderEnd, e.Addr(), "from the older")
-	receive(t, e, "from the older")
+	earlier, newer := newNode(t, transport.Config{Name: "twin"}), newNode(t, transport.Config{Name: "twin"})
+	earlierEnd, newerEnd := listen(t, earlier), listen(t, newer)
+	send(t, earlierEnd, e.Addr(), "from the earlier")
+	receive(t, e, "from the earlier")
 	send(t, newerEnd, e.Addr(), "from the newer")
 	receive(t, e, "from the newer")
 	send(t, e, "twin", "for the newer")
 	receive(t, newerEnd, "for the newer")
-	send(t, olderEnd, e.Addr(), "still connected")
+	send(t, earlierEnd, e.Addr(), "still connected")
 	receive(t, e, "still connected")
 }
 

@@ -102,8 +102,8 @@ type IncompatibleError struct {
 }
 
 func (e *IncompatibleError) Error() string {
-	return fmt.Sprintf("node %s speaks versions %d to %d of the protocol and node %s %d to %d: upgrade the older one",
-		e.Node, e.NodeLow, e.NodeHigh, e.Peer, e.PeerLow, e.PeerHigh)
+	return fmt.Sprintf("node %s speaks versions %d to %d of the protocol and node %s %d to %d: "+
+		"upgrade the earlier release", e.Node, e.NodeLow, e.NodeHigh, e.Peer, e.PeerLow, e.PeerHigh)
 }
 
 // checkVersions returns an *IncompatibleError unless two nodes speak a common version.

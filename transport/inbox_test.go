@@ -31,10 +31,10 @@ func bodiesOf(texts ...string) (batch []core.Message) {
 func TestOldConnectionIsFencedOnceItsPeerSendsOnAnother(t *testing.T) {
 	in, connection := testInbox(t)
 	p := &peer{}
-	older, newer, stranger := connection(p), connection(p), connection(&peer{})
-	require.True(t, in.put(older, bodiesOf("1", "2")))
+	earlier, newer, stranger := connection(p), connection(p), connection(&peer{})
+	require.True(t, in.put(earlier, bodiesOf("1", "2")))
 	require.True(t, in.put(newer, bodiesOf("3")))
-	require.False(t, in.put(older, bodiesOf("late")), "it would come after what was sent later")
+	require.False(t, in.put(earlier, bodiesOf("late")), "it would come after what was sent later")
 	require.True(t, in.put(newer, bodiesOf("4")))
 	require.True(t, in.put(stranger, bodiesOf("5")))
 	in.fence(newer)

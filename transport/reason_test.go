@@ -64,7 +64,7 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 		"a new node": {e, rawServer(t, func(s net.Conn) {
 			_, _ = s.Write(rawHello(7, 9, 1, "new"))
 			readAll(s)
-		}), "node n speaks versions 2 to 2 of the protocol and node new 7 to 9: upgrade the older one"},
+		}), "node n speaks versions 2 to 2 of the protocol and node new 7 to 9: upgrade the earlier release"},
 		"a full node": {e, rawServer(t, func(s net.Conn) {
 			_, _ = s.Write(rawFrame(2, 0, 4, []byte("full")...))
 			readAll(s)

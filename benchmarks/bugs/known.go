@@ -14,12 +14,12 @@ import (
 // bug is a known bug. Its control is a test that must pass: the same test with a later release of the module, or the
 // test TestFixed.
 type bug struct {
-	name        string
-	module, pkg string // the folder of its test's module, libraries/NAME by default, and the package in it
-	symptom     string // a part of the message by which the test reports the bug
-	release     string // the module and version without the bug
-	formerPath  string // the path of that module with the bug, if the release is a new major version
-	noControl   bool
+	name         string
+	module, pkg  string // the folder of its test's module, libraries/NAME by default, and the package in it
+	symptom      string // a part of the message by which the test reports the bug
+	release      string // the module and version without the bug
+	previousPath string // the path of that module with the bug, if the release is a new major version
+	noControl    bool
 }
 
 func (b bug) String() string { return b.name }
@@ -33,7 +33,7 @@ var libraries = []bug{
 	{name: "redsync", symptom: "that another one has taken", release: "github.com/go-redsync/redsync/v4@v4.0.4"},
 	{
 		name: "watermill", symptom: "is missing", release: "github.com/ThreeDotsLabs/watermill-sql/v2@v2.0.0",
-		formerPath: "github.com/ThreeDotsLabs/watermill-sql",
+		previousPath: "github.com/ThreeDotsLabs/watermill-sql",
 	},
 }
 
@@ -151,14 +151,14 @@ func (s settings) copyTests(ctx context.Context, b bug) (string, error) {
 
 // upgrade makes the test in a folder use the release without the bug.
 func (b bug) upgrade(ctx context.Context, folder string) error {
-	if b.formerPath != "" {
+	if b.previousPath != "" {
 		path, _, _ := strings.Cut(b.release, "@")
 		file := filepath.Join(folder, b.name+"_test.go")
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return err
 		}
-		if err := os.WriteFile(file, bytes.ReplaceAll(text, []byte(b.formerPath), []byte(path)), 0o644); err != nil {
+		if err := os.WriteFile(file, bytes.ReplaceAll(text, []byte(b.previousPath), []byte(path)), 0o644); err != nil {
 			return err
 		}
 	}

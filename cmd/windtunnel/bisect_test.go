@@ -217,7 +217,7 @@ func TestSize(t *testing.T) {
 	simtest.Check(t, func(r *check.Run) {
 		size := check.Draw(r, "size", 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)
 		if isTooLarge(r, size) {
-			r.Fatalf("an older bug")
+			r.Fatalf("an earlier bug")
 		}
 		if isWrong(size) {
 			r.Fatalf("size %d is wrong", size)

@@ -19,10 +19,10 @@ func senderChecks() []check {
 // responded to the first twin and then to the second twin. The server's body receives the sender addresses of their
 // first messages.
 func (k *kit) sameName(
-	server func(env core.Env, e core.Endpoint, older, newer core.Address),
-	older, newer func(env core.Env, e core.Endpoint, server core.Address),
+	server func(env core.Env, e core.Endpoint, earlier, newer core.Address),
+	earlier, newer func(env core.Env, e core.Endpoint, server core.Address),
 ) []Node {
-	listening, olderReady, newerReady := new(sharedLatch), new(sharedLatch), new(sharedLatch)
+	listening, earlierReady, newerReady := new(sharedLatch), new(sharedLatch), new(sharedLatch)
 	var address core.Address
 	node := func(name string, begin *sharedLatch, body func(core.Env, core.Endpoint, core.Address)) Node {
 		return Node{Name: name, PeerName: "twin", Body: func(env core.Env) {
@@ -45,13 +45,13 @@ func (k *kit) sameName(
 				k.mustBe(endpoint.Send(background(), sender, text(name)), nil, "first answer")
 				return sender
 			}
-			olderSender := greet(listening, "older")
-			newerSender := greet(olderReady, "newer")
+			earlierSender := greet(listening, "earlier")
+			newerSender := greet(earlierReady, "newer")
 			newerReady.open()
-			server(env, endpoint, olderSender, newerSender)
+			server(env, endpoint, earlierSender, newerSender)
 		}},
-		node("older", listening, older),
-		node("newer", olderReady, newer),
+		node("earlier", listening, earlier),
+		node("newer", earlierReady, newer),
 	}
 }
 
@@ -91,17 +91,17 @@ func answerToSender(k *kit) []Node {
 				k.mustBe(e.Send(background(), m.Sender, m), nil, "send to the sender")
 			}
 		},
-		send("from the older"), send("from the newer"))
+		send("from the earlier"), send("from the newer"))
 }
 
 func nameLeadsToNewest(k *kit) []Node {
 	return k.sameName(
-		func(_ core.Env, e core.Endpoint, older, newer core.Address) {
+		func(_ core.Env, e core.Endpoint, earlier, newer core.Address) {
 			k.mustBe(e.Send(background(), "twin", text("to the name")), nil, "send to the name")
-			k.mustBe(e.Send(background(), older, text("to the older")), nil, "send to the older")
+			k.mustBe(e.Send(background(), earlier, text("to the earlier")), nil, "send to the earlier")
 			k.mustBe(e.Send(background(), newer, text("to the newer")), nil, "send to the newer")
 		},
-		k.expect("to the older"),
+		k.expect("to the earlier"),
 		func(env core.Env, e core.Endpoint, server core.Address) {
 			k.receive(e, "to the name")
 			k.receive(e, "to the newer")
@@ -113,11 +113,11 @@ func nameLeadsToNewest(k *kit) []Node {
 func senderSurvivesReconnect(k *kit) []Node {
 	reconnected := new(sharedLatch)
 	return k.sameName(
-		func(env core.Env, e core.Endpoint, older, _ core.Address) {
+		func(env core.Env, e core.Endpoint, earlier, _ core.Address) {
 			env.Go("server", func() {
 				for {
 					sender := k.receive(e, "after the cut") // repeated until it gets a response
-					k.must(sender == older, "after a reconnect the sender %s is %s", older, sender)
+					k.must(sender == earlier, "after a reconnect the sender %s is %s", earlier, sender)
 					_ = e.Send(background(), sender, text("after the cut"))
 				}
 			})
@@ -125,7 +125,7 @@ func senderSurvivesReconnect(k *kit) []Node {
 			k.mustBe(e.Send(background(), "twin", text("to the name")), nil, "send to the name")
 		},
 		func(env core.Env, e core.Endpoint, server core.Address) {
-			k.Cut(env, "older", "server")
+			k.Cut(env, "earlier", "server")
 			k.request(env, e, server, "after the cut")
 			reconnected.open()
 		},
@@ -150,9 +150,9 @@ func (k *kit) request(env core.Env, e core.Endpoint, to core.Address, question s
 // senderGone checks that messages for a node that has ended do not reach another node of the same name.
 func senderGone(k *kit) []Node {
 	return k.sameName(
-		func(env core.Env, e core.Endpoint, older, _ core.Address) {
-			k.Crash(env, "older")
-			k.mustBecomeUnreachable(env, e, older)
+		func(env core.Env, e core.Endpoint, earlier, _ core.Address) {
+			k.Crash(env, "earlier")
+			k.mustBecomeUnreachable(env, e, earlier)
 			k.mustBe(e.Send(background(), "twin", text("to the name")), nil, "send to the name")
 		},
 		func(_ core.Env, e core.Endpoint, _ core.Address) { _, _, _ = e.Recv(background()) },

@@ -44,7 +44,7 @@ func TestAManagerCannotCloseAStreamThatItDoesNotOwn(t *testing.T) {
 				{"an unknown job", func(c *protocol.CloseStream) { c.Stream.Job = "no" }, rpc.NotFound},
 				{"a stream never opened", func(c *protocol.CloseStream) { c.Stream.Shard = 5 }, rpc.NotFound},
 				{"another worker's", func(c *protocol.CloseStream) { c.Worker = "v" }, rpc.NotFound},
-				{"a former incarnation's", func(c *protocol.CloseStream) { c.Incarnation = 8 }, rpc.NotFound},
+				{"a previous incarnation's", func(c *protocol.CloseStream) { c.Incarnation = 8 }, rpc.NotFound},
 				{"under a stale token", func(c *protocol.CloseStream) { c.Token = 0 }, rpc.NotOwner},
 			} {
 				request := s.closeOf(job.Job, "wf")

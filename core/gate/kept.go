@@ -59,7 +59,7 @@ func (k kept) list(in *protocol.KeptRequest, r rpc.Responder) {
 		case len(list.Results) < limit:
 			list.Results = append(list.Results, result)
 		default:
-			list.Older++
+			list.Omitted++
 		}
 	}
 	r.Reply(&list)

@@ -35,7 +35,7 @@ func (t *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Respon
 				Failed: requests.Errors(), Message: status.Message, StartsIn: starts[d.ID],
 			})
 		default:
-			list.Older++
+			list.Omitted++
 		}
 	}
 	r.Reply(&list)

@@ -25,7 +25,7 @@ func TestTheNewestJobsAreListedFirst(t *testing.T) {
 			}
 			list, err = call[protocol.JobList](s, protocol.MethodList, &protocol.ListRequest{Limit: 2})
 			require.NoError(r, err)
-			require.EqualValues(r, 1, list.Older)
+			require.EqualValues(r, 1, list.Omitted)
 			require.Len(r, list.Jobs, 2)
 			for i, name := range []string{"c", "b"} {
 				j := list.Jobs[i]

@@ -152,8 +152,8 @@ func (s *starter) dispatch(datacenter string, request *protocol.Dispatch) (*prot
 	}
 	x, _ := s.managerOf(datacenter)
 	if needed, key := request.Workflow.Needs(); x.edition < needed {
-		return nil, rpc.Errorf(rpc.Invalid, "its manager has an older version of windtunnel, which would ignore %s of "+
-			"workflow %s: upgrade the manager", key, request.Workflow.Name)
+		return nil, rpc.Errorf(rpc.Invalid, "its manager has an earlier version of windtunnel, which would ignore "+
+			"%s of workflow %s: upgrade the manager", key, request.Workflow.Name)
 	}
 	whileActive := rpc.WithProgress(s.life, func(int, int) error {
 		if !s.isActive() {

@@ -46,7 +46,7 @@ type Record struct {
 	Datacenters []Datacenter `json:"datacenters" jsonschema:"as they were when the load began"`
 	Events      []Event      `json:"events,omitempty" jsonschema:"at most 64"`
 	Omitted     uint32       `json:"omitted_events,omitempty" jsonschema:"that did not fit"`
-	Partial     bool         `json:"partial,omitempty" jsonschema:"an older gate had the job, and kept no record"`
+	Partial     bool         `json:"partial,omitempty" jsonschema:"an earlier gate had the job, and kept no record"`
 
 	Revision uint32 `json:"revision,omitempty" jsonschema:"1: it has the queue, stalls, and the fields below"`
 	Planned  uint64 `json:"planned,omitempty" jsonschema:"arrivals of the whole job"`

@@ -63,8 +63,8 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	}
 	if shards == nil {
 		if old := m.members.tooOld(in.Workflow.Cores, edition); old != nil {
-			return nil, rpc.Errorf(rpc.Invalid, "worker %s has an older version of windtunnel, which would ignore %s "+
-				"of workflow %s: upgrade the worker", old.name, key, in.Workflow.Name)
+			return nil, rpc.Errorf(rpc.Invalid, "worker %s has an earlier version of windtunnel, which would ignore "+
+				"%s of workflow %s: upgrade the worker", old.name, key, in.Workflow.Name)
 		}
 		_, free := m.members.capacity()
 		return nil, rpc.Errorf(rpc.Busy, "%d free cores are needed, it has %d", in.Workflow.Cores, free)

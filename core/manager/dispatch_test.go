@@ -60,6 +60,6 @@ func TestAWorkerOfTheLastReleaseGetsNoJobThatItWouldMisread(t *testing.T) {
 		dispatch := dispatchOf("j", 3, 5)
 		dispatch.Workflow.Target.Checks = []load.Check{{Kind: load.CheckNoBody, Want: "Exception"}}
 		require.ErrorContains(r, s.send(protocol.MethodDispatch, dispatch),
-			"worker x has an older version of windtunnel, which would ignore")
+			"worker x has an earlier version of windtunnel, which would ignore")
 	})
 }

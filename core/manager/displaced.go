@@ -8,25 +8,25 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// former is a worker process that the manager has given up. It may still run, and may register again, unless another
+// lostWorker is a worker process that the manager has given up. It may still run and register again, unless another
 // process has taken its name: the newest registration of a name wins, and a displaced process must not take the name
 // back.
-type former struct {
+type lostWorker struct {
 	name        string
 	incarnation uint64
 	answeredAt  core.Instant // when this manager responded to its last heartbeat, in its present term; otherwise 0
 	displaced   bool
 }
 
-// maxFormer bounds the processes that are remembered; beyond it the oldest are forgotten.
-const maxFormer = 64
+// maxLostWorkers bounds the processes that are remembered; beyond it the oldest are forgotten.
+const maxLostWorkers = 64
 
 // rivalOf returns the incarnation that a process would displace by registering, or 0 if there is none.
 func (m *Manager) rivalOf(name string, incarnation uint64) uint64 {
 	if x := m.members.find(name); x != nil && x.incarnation != incarnation {
 		return x.incarnation
 	}
-	for _, f := range m.former {
+	for _, f := range m.lostWorkers {
 		if f.name == name && f.incarnation != incarnation && !f.displaced {
 			return f.incarnation
 		}
@@ -40,35 +40,38 @@ func (m *Manager) displaceOthers(name string, incarnation uint64) {
 	if x := m.members.find(name); x != nil && x.incarnation != incarnation {
 		m.giveUp(x, "another process has its name")
 	}
-	for i := range m.former {
-		if f := &m.former[i]; f.name == name && f.incarnation != incarnation {
+	for i := range m.lostWorkers {
+		if f := &m.lostWorkers[i]; f.name == name && f.incarnation != incarnation {
 			f.displaced = true
 		}
 	}
 }
 
-func (m *Manager) rememberFormer(x *member) {
-	if f := m.findFormer(x.name, x.incarnation); f != nil {
+func (m *Manager) rememberLost(x *member) {
+	if f := m.findLost(x.name, x.incarnation); f != nil {
 		f.answeredAt = x.answeredAt
 		return
 	}
-	if len(m.former) == maxFormer {
-		m.former = slices.Delete(m.former, 0, 1)
+	if len(m.lostWorkers) == maxLostWorkers {
+		m.lostWorkers = slices.Delete(m.lostWorkers, 0, 1)
 	}
-	m.former = append(m.former, former{name: x.name, incarnation: x.incarnation, answeredAt: x.answeredAt})
+	lost := lostWorker{name: x.name, incarnation: x.incarnation, answeredAt: x.answeredAt}
+	m.lostWorkers = append(m.lostWorkers, lost)
 }
 
-func (m *Manager) findFormer(name string, incarnation uint64) *former {
-	i := slices.IndexFunc(m.former, func(f former) bool { return f.name == name && f.incarnation == incarnation })
+func (m *Manager) findLost(name string, incarnation uint64) *lostWorker {
+	i := slices.IndexFunc(m.lostWorkers, func(f lostWorker) bool {
+		return f.name == name && f.incarnation == incarnation
+	})
 	if i < 0 {
 		return nil
 	}
-	return &m.former[i]
+	return &m.lostWorkers[i]
 }
 
 // refuseDisplaced returns the error for a displaced worker, and nil for any other.
 func (m *Manager) refuseDisplaced(name string, incarnation uint64) error {
-	if f := m.findFormer(name, incarnation); f == nil || !f.displaced {
+	if f := m.findLost(name, incarnation); f == nil || !f.displaced {
 		return nil
 	}
 	m.counters.displacedRefused.Add(1)
@@ -82,7 +85,7 @@ func (m *Manager) stoppedBy(a *attempt) core.Instant {
 	answered, isKnown := m.leadsSince, true
 	if x := m.workerOf(a); x != nil {
 		answered = x.answeredAt
-	} else if f := m.findFormer(a.shard.Worker, a.shard.Incarnation); f != nil && f.answeredAt > 0 {
+	} else if f := m.findLost(a.shard.Worker, a.shard.Incarnation); f != nil && f.answeredAt > 0 {
 		answered = f.answeredAt
 	} else {
 		isKnown = false

@@ -208,7 +208,7 @@ func (m *Manager) giveUp(x *member, why string) {
 			}
 		}
 	}
-	m.rememberFormer(x)
+	m.rememberLost(x)
 	x.removed.Store(true)
 	m.members = slices.DeleteFunc(m.members, func(y *member) bool { return y == x })
 }

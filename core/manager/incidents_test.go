@@ -246,20 +246,20 @@ func TestAWorkerGetsTheGatesRefusalOfItsCounts(t *testing.T) {
 	})
 }
 
-func TestWorkersAndFormerWorkersAreBounded(t *testing.T) {
+func TestWorkersAndLostWorkersAreBounded(t *testing.T) {
 	playExact(t, stage{late: true}, func(r *check.Run, s *stage) {
 		m := s.program
 		for i := range maxWorkers {
 			m.members = append(m.members, &member{name: fmt.Sprintf("%05d", i), incarnation: 1})
-			m.rememberFormer(m.members[i])
+			m.rememberLost(m.members[i])
 		}
 		hello := new(workerHello("w", 1, 1))
 		require.ErrorIs(r, s.send(protocol.MethodWorkerRegister, hello), rpc.Busy)
 		require.Len(r, m.members, maxWorkers)
-		m.rememberFormer(&member{name: m.former[0].name, incarnation: 1, answeredAt: 7})
-		require.Len(r, m.former, maxFormer)
-		oldest := former{name: fmt.Sprintf("%05d", maxWorkers-maxFormer), incarnation: 1, answeredAt: 7}
-		require.Equal(r, oldest, m.former[0])
+		m.rememberLost(&member{name: m.lostWorkers[0].name, incarnation: 1, answeredAt: 7})
+		require.Len(r, m.lostWorkers, maxLostWorkers)
+		oldest := lostWorker{name: fmt.Sprintf("%05d", maxWorkers-maxLostWorkers), incarnation: 1, answeredAt: 7}
+		require.Equal(r, oldest, m.lostWorkers[0])
 	})
 }
 

@@ -63,7 +63,7 @@ type Manager struct {
 	// The fields below are owned by the manager's task.
 	standing    standing
 	members     members
-	former      []former
+	lostWorkers []lostWorker
 	jobs        []*job
 	deliveries  []*delivery
 	waiting     []*attempt // closed attempts that await a successor

@@ -338,7 +338,7 @@ func (r *rules) registered(x *member, in *protocol.WorkerHello) {
 				"%v runs %v, and no task stops it; found %v", x, s, r.m.job(s.Job))
 		}
 	}
-	before := r.m.findFormer(in.Worker, r.admitted[in.Worker])
+	before := r.m.findLost(in.Worker, r.admitted[in.Worker])
 	if before != nil && before.displaced && !slices.Contains(r.alive, x.address) {
 		r.Fail("a worker displaces another only after it has shown that it is alive",
 			"%v at %v displaces incarnation %d, but only %v have responded to a ping", x, x.address, before.incarnation,

@@ -54,8 +54,8 @@ func (m *Manager) forgetAll() {
 	for _, x := range m.members {
 		x.removed.Store(true)
 	}
-	for i := range m.former {
-		m.former[i].answeredAt = 0 // another manager may respond to this worker from now on
+	for i := range m.lostWorkers {
+		m.lostWorkers[i].answeredAt = 0 // another manager may respond to this worker from now on
 	}
 	m.jobs, m.waiting, m.awaited, m.members, m.expected = nil, nil, nil, nil, nil
 	m.awaitsJobs.Store(false)

@@ -62,12 +62,12 @@ func TestAManagerThatStandsByForgetsWhatIsOutOfDate(t *testing.T) {
 		s.register(2)
 		s.report(1, false)
 		s.sleep(moment)
-		require.Positive(r, m.former[0].answeredAt)
+		require.Positive(r, m.lostWorkers[0].answeredAt)
 		require.True(r, m.awaitsJobs.Load())
 		m.commands.Do(m.standBy)
 		s.sleep(2 * time.Second)
 		require.Empty(r, s.relays)
-		require.Zero(r, m.former[0].answeredAt, "the other manager may respond to it")
+		require.Zero(r, m.lostWorkers[0].answeredAt, "the other manager may respond to it")
 		require.False(r, m.awaitsJobs.Load())
 	})
 }
@@ -76,11 +76,11 @@ func TestWhenAWorkerHasCertainlyStopped(t *testing.T) {
 	const second = core.Instant(time.Second)
 	m := &Manager{
 		config: DefaultConfig(), bootAt: second, leadsSince: 2 * second,
-		members: members{{name: "member", answeredAt: 3 * second}},
-		former:  []former{{name: "former", answeredAt: 4 * second}, {name: "of an earlier term"}},
+		members:     members{{name: "member", answeredAt: 3 * second}},
+		lostWorkers: []lostWorker{{name: "lost", answeredAt: 4 * second}, {name: "of an earlier term"}},
 	}
 	for worker, answered := range map[string]core.Instant{
-		"member": 3 * second, "former": 4 * second, "of an earlier term": m.leadsSince, "unknown": m.leadsSince,
+		"member": 3 * second, "lost": 4 * second, "of an earlier term": m.leadsSince, "unknown": m.leadsSince,
 	} {
 		a := &attempt{share: &share{}, shard: protocol.Shard{Worker: worker}}
 		want := answered.Add(certain)

@@ -24,13 +24,13 @@ func (m *KeptRequest) Fields(c *wire.Coder) {
 // KeptList is the response to KeptRequest.
 type KeptList struct {
 	Results []KeptResult // the newest first
-	Older   uint32       // the number of results that were left out
+	Omitted uint32       // the number of results that were left out
 }
 
 // Fields implements wire.Message.
 func (m *KeptList) Fields(c *wire.Coder) {
 	wire.List(c, 1, &m.Results)
-	wire.Enum(c, 2, &m.Older)
+	wire.Enum(c, 2, &m.Omitted)
 }
 
 // KeptResult describes the result of a job.

@@ -19,14 +19,14 @@ func (m *ListRequest) Fields(c *wire.Coder) { wire.Enum(c, 1, &m.Limit) }
 
 // JobList is the response to ListRequest.
 type JobList struct {
-	Jobs  []ListedJob // the newest first
-	Older uint32      // the number of jobs that were left out
+	Jobs    []ListedJob // the newest first
+	Omitted uint32      // the number of jobs that were left out
 }
 
 // Fields implements wire.Message.
 func (m *JobList) Fields(c *wire.Coder) {
 	wire.List(c, 1, &m.Jobs)
-	wire.Enum(c, 2, &m.Older)
+	wire.Enum(c, 2, &m.Omitted)
 }
 
 // ListedJob describes a job in a list.

@@ -61,7 +61,7 @@ func TestADatacentersRequestsDefaultToItsArrivals(t *testing.T) {
 func TestAJobResultCountsRequestsRatherThanIterations(t *testing.T) {
 	plain := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}}
 	measured := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}, Requests: requestsOK(3)}
-	older := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}, Steps: stats.Steps{
+	earlier := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}, Steps: stats.Steps{
 		{Name: "a", Counts: stats.Counts{OK: 1}}, {Name: "b", Counts: stats.Counts{OK: 1}},
 	}}
 	for name, c := range map[string]struct {
@@ -73,7 +73,7 @@ func TestAJobResultCountsRequestsRatherThanIterations(t *testing.T) {
 		"no iterations":          {plain, nil, false, 2},
 		"requests of the job":    {measured, requestsOK(9), true, 9},
 		"requests of a workflow": {measured, nil, true, 1 + 3},
-		"steps without requests": {older, nil, true, 1 + 2},
+		"steps without requests": {earlier, nil, true, 1 + 2},
 	} {
 		job := protocol.JobResult{Workflows: []protocol.WorkflowResult{plain, c.second}, Requests: c.ofJob}
 		job.Books.Sum.Applied.OK = 2

@@ -53,6 +53,9 @@ func (f *retired) Fields(c *wire.Coder) { c.String(f.number, &f.value) }
 
 var retiredFields = map[string]retired{"ManagerHeartbeat": {name: "Older", number: 7}}
 
+// renamedFields maps the last release's name of a field to its current name.
+var renamedFields = map[string]string{"Older": "Omitted"}
+
 func (r recorded) requireUnderstood(t *testing.T, m wire.Message) {
 	require.NotNil(t, m, "messages() lists every message")
 	m = reflect.New(reflect.TypeOf(m).Elem()).Interface().(wire.Message)
@@ -62,6 +65,12 @@ func (r recorded) requireUnderstood(t *testing.T, m wire.Message) {
 		require.NoError(t, wire.Unmarshal(r.Bytes, &f))
 		want = bytes.Replace(want, wire.Marshal(&f), nil, 1)
 		delete(values, f.name)
+	}
+	for released, current := range renamedFields {
+		if value, ok := values[released]; ok {
+			values[current] = value
+			delete(values, released)
+		}
 	}
 	require.Equal(t, want, wire.Marshal(m), "the same value has the same bytes")
 	fields, err := json.Marshal(m)

@@ -307,7 +307,7 @@ func TestTooManyWindowsCostTheOldestItsPlaceAndNoCount(t *testing.T) {
 	require.EqualValues(t, 29, c.Totals()[0].Tally.Measures.Latency.Count())
 }
 
-func TestAWindowOlderThanAllHeldOnesDoesNotOpenWhenTooManyAreHeld(t *testing.T) {
+func TestAWindowBeforeAllHeldOnesDoesNotOpenWhenTooManyAreHeld(t *testing.T) {
 	config := DefaultConfig()
 	config.Held, config.MaximumAge = 16, time.Minute
 	c, err := NewCollector("job", config, testStart)

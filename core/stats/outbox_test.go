@@ -135,7 +135,7 @@ func TestOutboxResendsFromTheDurableMark(t *testing.T) {
 	require.Equal(t, 3*time.Second, at, "two seconds after it was sent")
 	require.NoError(t, box.Durable(1500*time.Millisecond, 2))
 	require.ErrorIs(t, box.Durable(0, 5), ErrInvalid)
-	require.NoError(t, box.Durable(1500*time.Millisecond, 1), "an older mark is nothing new")
+	require.NoError(t, box.Durable(1500*time.Millisecond, 1), "an earlier mark is nothing new")
 	require.EqualValues(t, 2, box.LastDurable())
 	at, waits = box.ResendAt()
 	require.True(t, waits)

@@ -70,9 +70,9 @@ func TestPlainFieldsAreNumberedInOrder(t *testing.T) {
 	}
 	encoded := wire.Marshal(wire.Plain(&newer{5, "a", handWritten{1}}))
 	require.Equal(t, []byte{1 << 3, 5, 2<<3 | 2, 1, 'a', 3<<3 | 2, 2, 7 << 3, 2}, encoded)
-	var older plainEntry
-	require.NoError(t, wire.Unmarshal(encoded, wire.Plain(&older)))
-	require.Equal(t, plainEntry{5, "a"}, older)
+	var earlier plainEntry
+	require.NoError(t, wire.Unmarshal(encoded, wire.Plain(&earlier)))
+	require.Equal(t, plainEntry{5, "a"}, earlier)
 }
 
 func TestPlainRefusesMalformedInput(t *testing.T) {

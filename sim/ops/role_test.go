@@ -37,5 +37,5 @@ func TestGoroutinesHaveTheNamesOfTheirRoles(t *testing.T) {
 // Plain go test builds a runtime that keeps no records, as early versions of the windtunnel command did.
 func TestACommandWithoutRecordsIsRefused(t *testing.T) {
 	_, _, err := (&checker{t: t}).searchSeeded(program.Work{Seeded: true})
-	require.ErrorContains(t, err, "older than the library")
+	require.ErrorContains(t, err, "predates the library")
 }

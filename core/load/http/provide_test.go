@@ -157,7 +157,7 @@ func TestAllCookiesOfAResponseAreProvidedAsARequestSendsThem(t *testing.T) {
 		w.Header().Add("Set-Cookie", "sid=a/b==; Path=/; HttpOnly")
 		w.Header().Add("Set-Cookie", `csrf="2"; Path=/`)
 		w.Header().Add("Set-Cookie", "old=; Max-Age=0")
-		w.Header().Add("Set-Cookie", "older=x; Expires=Thu, 01 Jan 1970 00:00:00 GMT")
+		w.Header().Add("Set-Cookie", "earlier=x; Expires=Thu, 01 Jan 1970 00:00:00 GMT")
 		w.Header().Add("Set-Cookie", "yesterday=; Expires="+time.Now().Add(-24*time.Hour).UTC().Format(http.TimeFormat))
 	})
 	require.Equal(t, map[string]string{"c": `sid=a/b==; csrf="2"`},

@@ -25,7 +25,7 @@ const remedy = "install the command in the version of the library: " +
 	"go install github.com/windtunnel/windtunnel/cmd/windtunnel@VERSION, with the VERSION in go.mod"
 
 // ErrOldCommand means that the command cannot judge the tests of this library.
-var ErrOldCommand = errors.New("the command windtunnel is older than the library of this module; " + remedy)
+var ErrOldCommand = errors.New("the command windtunnel predates the library of this module; " + remedy)
 
 // wantsCluster is the line by which a test of protocol 1 asks for a cluster. Printing it makes an old command run the
 // test as a node, so that the user sees ErrOldCommand. Otherwise the old command would leave out the test, because it

@@ -22,23 +22,23 @@ func accept(t *testing.T, table *Table[*line], id uint64, name string, dial uint
 	return g.Peer, c
 }
 
-func TestALateOlderConnectionIsRefused(t *testing.T) {
+func TestALateEarlierConnectionIsRefused(t *testing.T) {
 	table := New[*line](8)
-	older := table.Greet(1, "a", 7)
+	earlier := table.Greet(1, "a", 7)
 	_, newer := accept(t, table, 1, "a", 8)
-	_, ok := table.Attach(older, new(line))
+	_, ok := table.Attach(earlier, new(line))
 	require.False(t, ok)
 	require.Same(t, newer, table.Find("a"))
 }
 
-func TestALateOlderConnectionIsRefusedAfterTheNewerHasEnded(t *testing.T) {
+func TestALateEarlierConnectionIsRefusedAfterTheNewerHasEnded(t *testing.T) {
 	table := New[*line](1)
-	older := table.Greet(1, "a", 1)
+	earlier := table.Greet(1, "a", 1)
 	peer, newer := accept(t, table, 1, "a", 2)
 	table.Detach(peer, newer)
 	accept(t, table, 2, "b", 1) // makes the table forget peers that are not connected
 	accept(t, table, 3, "c", 1)
-	_, ok := table.Attach(older, new(line))
+	_, ok := table.Attach(earlier, new(line))
 	require.False(t, ok)
 }
 
@@ -63,18 +63,18 @@ func TestALaterDialReplacesTheEarlierOneOfItsSide(t *testing.T) {
 
 func TestANameLeadsToItsNewestPeer(t *testing.T) {
 	table := New[*line](8)
-	older, olderLine := accept(t, table, 1, "twin", 1)
+	earlier, earlierLine := accept(t, table, 1, "twin", 1)
 	newer, newerLine := accept(t, table, 2, "twin", 1)
 	require.Same(t, newerLine, table.Find("twin"))
 
-	table.Detach(older, olderLine)
-	_, olderLine = accept(t, table, 1, "twin", 2)
-	require.Same(t, newerLine, table.Find("twin"), "the older one has only reconnected")
-	require.Same(t, olderLine, table.Find(older.Address()))
+	table.Detach(earlier, earlierLine)
+	_, earlierLine = accept(t, table, 1, "twin", 2)
+	require.Same(t, newerLine, table.Find("twin"), "the earlier one has only reconnected")
+	require.Same(t, earlierLine, table.Find(earlier.Address()))
 	require.Same(t, newerLine, table.Find(newer.Address()))
 
 	table.Detach(newer, newerLine)
-	require.Same(t, olderLine, table.Find("twin"), "it is the only one")
+	require.Same(t, earlierLine, table.Find("twin"), "it is the only one")
 	require.Nil(t, table.Find(newer.Address()), "what is meant for one goes to no other")
 	_, newerLine = accept(t, table, 2, "twin", 2)
 	require.Same(t, newerLine, table.Find("twin"))

@@ -297,7 +297,7 @@ func Differences(a, b *results.Document) (all []string) {
 		return searchDifferences(a.HighestRate, b.HighestRate)
 	}
 	if a.CountsIterations() != b.CountsIterations() {
-		return []string{"one was written by an older version, which counts iterations as requests"}
+		return []string{"one was written by an earlier version, which counts iterations as requests"}
 	}
 	if len(a.Plan) == 0 || len(b.Plan) == 0 {
 		if a.Planned != b.Planned {

@@ -127,7 +127,7 @@ func (w *stepWriter) addCookies(header, list string) {
 		name, value, _ := strings.Cut(pair, "=")
 		if latest, isSet := w.jar[name]; isSet {
 			if latest != strings.Trim(value, `"`) {
-				w.current.note("not taken over: an older value of the cookie %s. Record one user at a time", name)
+				w.current.note("not taken over: an earlier value of the cookie %s. Record one user at a time", name)
 			}
 			continue
 		}

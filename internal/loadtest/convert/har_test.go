@@ -207,7 +207,7 @@ func TestOnlyCookiesThatNoResponseSetsAreWritten(t *testing.T) {
 		"POST /login a=2 -> 200 | Set-Cookie: sid=two", "GET /b | Cookie: sid=one")
 	require.Equal(t, 1, strings.Count(string(file.Text), "Cookie: "))
 	require.Contains(t, string(file.Text), "Cookie: lang=de\n")
-	requireNote(t, file, "an older value of the cookie sid")
+	requireNote(t, file, "an earlier value of the cookie sid")
 }
 
 func TestAnIDFromAResponseIsUsedInAPathWithThePluralOfItsName(t *testing.T) {

@@ -48,7 +48,7 @@ func TestInterimTotalsAbortAJobIfTheyAreNewer(t *testing.T) {
 	}{
 		{"errors", errorRate, part(12, 100, 20), true},
 		{"no errors", errorRate, part(12, 120, 0), false},
-		{"older than the status", errorRate, part(9, 90, 20), false},
+		{"from before the status", errorRate, part(9, 90, 20), false},
 		{"a worker has not sent its totals yet", errorRate, part(12, 50, 10), false},
 		{"a worker stays silent", errorRate, part(14, 50, 20), true},
 		{"the rate has fallen", rate, part(14, 100, 0), true},

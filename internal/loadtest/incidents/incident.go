@@ -1,6 +1,6 @@
 // Package incidents turns what has happened to a real job into a script for the simulator.
 //
-//	incident.go  reads and checks the record in a result; older.go estimates a record if the result has none
+//	incident.go  reads and checks the record in a result; estimate.go estimates a record if the result has none
 //	faults.go    finds the faults that explain its events
 //	script.go    scales the cluster, the job and the faults down
 //	outcome.go   compares runs with the incident
@@ -34,7 +34,7 @@ type Incident struct {
 	Elapsed  incident.Millis `json:"elapsed_ms"`
 	Record   incident.Record `json:"incident"`
 
-	older bool // the result had no record
+	estimated bool // the result had no record
 }
 
 // Read reads a results.json, or what `windtunnel status --incident` prints; "-" is the standard input.
@@ -59,7 +59,7 @@ func fromDocument(name string, d *results.Document) (*Incident, error) {
 	in := &Incident{Job: d.Job, State: d.State, Complete: d.Complete, Elapsed: incident.Millis(d.ElapsedMS)}
 	switch {
 	case d.Incident == nil:
-		in.Record, in.older = estimateRecord(d), true
+		in.Record, in.estimated = estimateRecord(d), true
 		if len(in.Record.Datacenters) == 0 {
 			return nil, fmt.Errorf("%s: it says nothing about the cluster; if the gate still has the job, "+
 				"`windtunnel status %s --incident` prints its record", name, results.OneLine(d.Job))

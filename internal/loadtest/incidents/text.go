@@ -21,7 +21,7 @@ func (in *Incident) Describe() string {
 	r, workers, least := &in.Record, 0, ""
 	for _, d := range r.Datacenters {
 		workers += int(d.Workers)
-		if d.Workers == 0 || in.older {
+		if d.Workers == 0 || in.estimated {
 			least = "at least "
 		}
 	}
@@ -39,13 +39,13 @@ func (in *Incident) Describe() string {
 	if r.Omitted > 0 {
 		fmt.Fprintf(&b, "  and %d more, which the record does not have\n", r.Omitted)
 	}
-	if in.older {
+	if in.estimated {
 		b.WriteString("this result has no incident record: sizes and times are estimates, " +
 			"and what happened to gates and managers is unknown\n")
 	} else if r.Partial {
-		b.WriteString("an older gate had this job: the events of that time are unknown\n")
+		b.WriteString("an earlier gate had this job: the events of that time are unknown\n")
 	} else if r.Revision == 0 {
-		b.WriteString("an older gate kept this record: it lacks the queue, stalls, idle workers and the load sent\n")
+		b.WriteString("an earlier gate kept this record: it lacks the queue, stalls, idle workers and the load sent\n")
 	}
 	if notes := in.Script().Notes; len(notes) > 0 {
 		fmt.Fprintf(&b, "scaled down: %s\n", strings.Join(notes, "; "))

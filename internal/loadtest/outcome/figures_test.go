@@ -172,7 +172,7 @@ func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 
 // Interim totals have aborted the job. The result meets the threshold, but may lack their newest requests, so the
 // threshold is undecided.
-func TestAnAbortIsNotRefutedByAResultThatMayBeOlder(t *testing.T) {
+func TestAnAbortIsNotRefutedByAResultThatMayBeStale(t *testing.T) {
 	for state, want := range map[protocol.JobState]string{
 		protocol.JobRunning: "? error_rate < 20%  100%  (undecided: ended early)",
 		protocol.JobCancelled: "? error_rate < 20%  100% at the abort, 12.5% in the result  " +

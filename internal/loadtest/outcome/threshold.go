@@ -97,7 +97,7 @@ func (e *Ending) abortOf(p *part) results.Threshold {
 	case isCertain(&final) && e.Result.State.Terminal(), !wereLate && !isLacking && final.Cause != causeStall:
 	case !e.Result.State.Terminal():
 		aborted.Undecided, aborted.Cause = true, causeEnded
-		aborted.Meaning = "no result has come: this figure is from the abort, and the others may be older"
+		aborted.Meaning = "no result has come: this figure is from the abort, and the others may be stale"
 	case final.Cause == causeStall:
 		return final
 	default:

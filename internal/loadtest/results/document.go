@@ -61,7 +61,7 @@ type Document struct {
 	// to be sent.
 	Phases map[string]Quantiles `json:"phases,omitempty" jsonschema:"of requests that had them: docs/load/results.md"`
 
-	Measured *Measured `json:"measured,omitempty" jsonschema:"what is judged and compared; older files lack it"`
+	Measured *Measured `json:"measured,omitempty" jsonschema:"what is judged and compared; earlier files lack it"`
 
 	Coverage   float64 `json:"coverage" jsonschema:"share of the expected windows that are in the quantiles, 0 to 1"`
 	Unwindowed uint64  `json:"unwindowed" jsonschema:"requests that are missing in the series"`
@@ -250,7 +250,7 @@ type Counts struct {
 }
 
 // IterationsNote explains a result for which CountsIterations is true.
-const IterationsNote = "An older version has written this result: it counts a user's way through all steps as one " +
+const IterationsNote = "An earlier version has written this result: it counts a user's way through all steps as one " +
 	"request, with its pauses in the response times."
 
 // CountsIterations reports whether the result is from an older version of windtunnel that counted each iteration as

@@ -276,11 +276,11 @@ func TestRequestsAndResponsesAreSeparateTimeSeries(t *testing.T) {
 	require.InDelta(t, 20, r.Throughput(), 1e-9)
 	require.True(t, r.Series().KnowsSent())
 
-	older := New(Config{Window: time.Second})
-	older.Callbacks().Windows([]stats.Window{{K: first, Revision: 1, Parts: []stats.Part{
+	earlier := New(Config{Window: time.Second})
+	earlier.Callbacks().Windows([]stats.Window{{K: first, Revision: 1, Parts: []stats.Part{
 		{Datacenter: "dc-a", Workflow: "login", Tally: stats.Tally{Counts: stats.Counts{OK: 20}}},
 	}}})
-	require.Nil(t, older.Series().Points[0].Sent, "its workers have not reported it")
+	require.Nil(t, earlier.Series().Points[0].Sent, "its workers have not reported it")
 }
 
 func TestWorkflowsThatWaitForEachOtherAreNotOnTime(t *testing.T) {

@@ -104,7 +104,7 @@ func TestTryLockFailsOnlyWhileACriticalSectionMayLast(t *testing.T) {
 		}
 	}
 	require.Positive(t, failed[false])
-	require.Zero(t, failed[true], "older files must keep their runs")
+	require.Zero(t, failed[true], "earlier files must keep their runs")
 }
 
 func TestRunsDependNeitherOnTheProcessorNorOnTheShapeOfASyncMap(t *testing.T) {

@@ -142,7 +142,7 @@ func (t *tracker) toReach(m move) settings.Line {
 			gotest.IsTestFile(a.Stack[1].File) {
 			continue
 		}
-		if caller, ok := evidence.FormerCaller(t.module, a.Stack[1], gotest.Method(m.from.Function)); ok {
+		if caller, ok := evidence.PreviousCaller(t.module, a.Stack[1], gotest.Method(m.from.Function)); ok {
 			return caller
 		}
 	}

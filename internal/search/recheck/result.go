@@ -142,7 +142,7 @@ func (o observed) withoutFailure(r Result, all Answer) Result {
 	case o.race.Failed > 0:
 		r.Status, r.Failures = FailsOtherwise, failuresOf(o.race.Caveats.Failures...)
 		r.Reason = passed + ", but the test fails with the race detector"
-		r.Advice = "if that failure is older than your fix, --no-race leaves out these runs"
+		r.Advice = "if that failure predates your fix, --no-race leaves out these runs"
 	case o.long.other != nil:
 		how := "the test fails at another line"
 		if o.long.sameLine {

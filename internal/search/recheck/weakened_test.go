@@ -44,11 +44,11 @@ func TestAWeakenedCheckIsNoFix(t *testing.T) {
 	write(checkingTest)
 	file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:10"}}
 	file.Config = settings.Config{Lines: evidence.Lines(file.Failure, module, module)}.AddTo(nil)
-	older := linesOf(file)
-	older.locate(module)
-	require.Contains(t, older.gapsSince(settings.TestFiles{}).Lines()[0], "--before")
+	earlier := linesOf(file)
+	earlier.locate(module)
+	require.Contains(t, earlier.gapsSince(settings.TestFiles{}).Lines()[0], "--before")
 
-	file.Config = settings.Config{CheckHashes: evidence.CheckHashes(module, older.lines)}.AddTo(file.Config)
+	file.Config = settings.Config{CheckHashes: evidence.CheckHashes(module, earlier.lines)}.AddTo(file.Config)
 	require.Equal(t, "4b463c41 3752b1e5", file.Config["check v2 hashes"], "stored files have these hashes")
 	verdict := func(replacement settings.Line) Status {
 		lines := linesOf(file)

@@ -83,7 +83,7 @@ func (m Merge) sorted() []string {
 // candidates returns the failures of a shard. A failure whose file is damaged still counts.
 func (s shard) candidates() (all []candidate, damaged []string) {
 	for _, f := range s.Failures {
-		c := candidate{Failure: f, call: s.Call, size: []int{2}, formerKeys: s.formerKeys(f)}
+		c := candidate{Failure: f, call: s.Call, size: []int{2}, previousKeys: s.previousKeys(f)}
 		if f.File != "" {
 			path := filepath.Join(s.folder, f.File)
 			file, err := explore.ReadFile(path)

@@ -108,7 +108,7 @@ type candidate struct {
 	path string // of its file; empty if it has none that can be read
 	size []int  // lower is simpler
 
-	formerKeys []string // see Renaming
+	previousKeys []string // see Renaming
 }
 
 // combine merges the shards and their failures. previous is the last merge, or the zero value. accepted has reasons by

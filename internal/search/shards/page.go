@@ -85,7 +85,7 @@ func bisectCommand(file string, h History) triage.Command {
 	c := triage.Command{Name: "bisect", Note: "Replace GOOD by a commit without the failure."}
 	good, bad := "GOOD", "HEAD"
 	if h.Before != "" {
-		good, c.Note = h.Before, "The first commit is that of a night without this finding. A rare bug may be older."
+		good, c.Note = h.Before, "The first commit is that of a night without this finding. A rare bug may predate it."
 	}
 	for _, e := range []triage.Encounter{h.Last, h.First} {
 		if e.Commit != "" && !e.Modified {

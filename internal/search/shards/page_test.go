@@ -140,7 +140,7 @@ func TestAnUnshardedSearchHasAReportWithItsOwnHistory(t *testing.T) {
 	search := func(base uint64, run func(r *Recorder)) Merged {
 		r, err := Begin(folder, Search{Command: "test", Base: base}, Shard{})
 		require.NoError(t, err)
-		require.NoFileExists(t, filepath.Join(folder, pageFile), "a search that is killed leaves no older page")
+		require.NoFileExists(t, filepath.Join(folder, pageFile), "a search that is killed leaves no earlier page")
 		r.Saw(explore.Ran{Scenario: sampleBugs[0].test})
 		r.SetNovelty(planner.Novelty{New: []int{1, 1, 1, 1, 1, 1, 20, 3}})
 		run(r)
@@ -275,7 +275,7 @@ func TestVariantsOfRevision7AreSeparateFindings(t *testing.T) {
 	merged := t.TempDir()
 	mergeInto(t, merged, filepath.Join("testdata", "revision6"))
 	m := mergeInto(t, merged, sample)
-	require.Equal(t, []int{1, 1}, []int{m.Count(Known), m.Count(New)}, "an older finding stands for one variant")
+	require.Equal(t, []int{1, 1}, []int{m.Count(Known), m.Count(New)}, "an earlier finding stands for one variant")
 }
 
 // The sample has the record of the first of two shards, whose runs have passed although their requests never met.

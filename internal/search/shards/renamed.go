@@ -6,21 +6,21 @@ import "slices"
 type Renaming struct {
 	Scenario string   `json:"scenario"`
 	Key      string   `json:"key"`
-	Former   []string `json:"former"`
+	Previous []string `json:"former"`
 }
 
 // Renamed records the former keys of a failure, by which a merge finds its earlier finding.
 func (r *Recorder) Renamed(renaming Renaming) {
-	if len(renaming.Former) > 0 {
+	if len(renaming.Previous) > 0 {
 		r.update(func(record *Record) { record.Renamed = append(record.Renamed, renaming) })
 	}
 }
 
-// formerKeys returns the former keys of a failure of the record.
-func (r *Record) formerKeys(f Failure) (keys []string) {
+// previousKeys returns the former keys of a failure of the record.
+func (r *Record) previousKeys(f Failure) (keys []string) {
 	for _, renaming := range r.Renamed {
 		if renaming.Scenario == f.Scenario && renaming.Key == f.Cause.Key {
-			keys = append(keys, renaming.Former...)
+			keys = append(keys, renaming.Previous...)
 		}
 	}
 	return keys
@@ -28,7 +28,7 @@ func (r *Record) formerKeys(f Failure) (keys []string) {
 
 // hadKeyOf reports whether an earlier version may have given the failure the key of a finding.
 func (c candidate) hadKeyOf(old Finding) bool {
-	return c.Scenario == old.Scenario && slices.Contains(c.formerKeys, old.Cause.Key)
+	return c.Scenario == old.Scenario && slices.Contains(c.previousKeys, old.Cause.Key)
 }
 
 // renames reports whether the failure is the replay of a finding, under another key.

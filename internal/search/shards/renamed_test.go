@@ -9,10 +9,10 @@ import (
 )
 
 func TestAFindingKeepsItsStatusWhenAnUpgradeChangesItsKey(t *testing.T) {
-	at := func(key, file string, former ...string) candidate {
+	at := func(key, file string, keys ...string) candidate {
 		return candidate{
 			Failure: Failure{Cause: Cause{Key: key}, Scenario: "a.TestA", File: file},
-			call:    Call{ID: "tonight"}, path: file, formerKeys: former,
+			call:    Call{ID: "tonight"}, path: file, previousKeys: keys,
 		}
 	}
 	previous := Merged{Findings: []Finding{

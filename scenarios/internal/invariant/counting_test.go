@@ -189,7 +189,7 @@ func TestReaderOfStatisticsSeesWholeMerges(t *testing.T) {
 	historyTests{
 		{"before and after", []history{by("g1", 0, read(0)), two, by("g1", 0, read(10))}, ""},
 		{"half of a merge", []history{two, by("g1", 0, read(4))}, "no order of the"},
-		{"an older state", []history{two, by("g1", 0, read(0))}, "no order of the"},
+		{"an earlier state", []history{two, by("g1", 0, read(0))}, "no order of the"},
 	}.test(t, func(s *Audit) check.Invariant { return newWholeSnapshots(s) })
 }
 
@@ -209,7 +209,7 @@ func TestLateEntryIsCountedAndReachesTheClient(t *testing.T) {
 		{"it is not counted", []history{first, by("g1", 0, late, taken(7, 2, 10), result(0))}, "there were 1"},
 		{"no revision has it", []history{first, by("g1", 0, late, result(1))}, "has changed since"},
 		{"its window was evicted", []history{first, by("g1", 0, late, evicted(7), result(1))}, ""},
-		{"an older one was", []history{first, by("g1", 0, late, evicted(6), result(1))}, "has changed since"},
+		{"an earlier one was", []history{first, by("g1", 0, late, evicted(6), result(1))}, "has changed since"},
 		{"its window closed before its end", []history{first, by("g1", 0, early, result(1))}, ""},
 		{"more are counted than came", []history{first, by("g1", 0, early, result(2))}, "there were 1"},
 		{"a revision is left out", []history{first, by("g1", 0, late, taken(7, 3, 10))}, "revision 3 after 1"},

@@ -42,8 +42,8 @@ func (m *Model) checkLists() error {
 
 // checkList requires that a list has the newest jobs first, and only jobs that its client may see.
 func (m *Model) checkList(l *listing) error {
-	if n := uint32(len(l.list.Jobs)); l.limit > 0 && n > l.limit || l.list.Older > 0 && n != l.limit {
-		return fmt.Errorf("it has %d jobs and leaves out %d, with a limit of %d", n, l.list.Older, l.limit)
+	if n := uint32(len(l.list.Jobs)); l.limit > 0 && n > l.limit || l.list.Omitted > 0 && n != l.limit {
+		return fmt.Errorf("it has %d jobs and leaves out %d, with a limit of %d", n, l.list.Omitted, l.limit)
 	}
 	var newer *job
 	for _, listed := range l.list.Jobs {
@@ -150,12 +150,12 @@ func (m *Model) checkListedAll(l *listing) error {
 		certain++
 		listed := slices.ContainsFunc(l.list.Jobs, func(x protocol.ListedJob) bool { return x.Job == j.id })
 		n := len(l.list.Jobs)
-		if !listed && (l.list.Older == 0 || m.job(l.list.Jobs[n-1].Job).submitted.ended < j.submitted.began) {
+		if !listed && (l.list.Omitted == 0 || m.job(l.list.Jobs[n-1].Job).submitted.ended < j.submitted.began) {
 			return fmt.Errorf("it lacks job %s, accepted by +%v: it has %d jobs and leaves out %d",
-				j.id, j.submitted.ended, n, l.list.Older)
+				j.id, j.submitted.ended, n, l.list.Omitted)
 		}
 	}
-	return between("the number of jobs, with older ones,", len(l.list.Jobs)+int(l.list.Older), certain, possible)
+	return between("the number of jobs, with omitted ones,", len(l.list.Jobs)+int(l.list.Omitted), certain, possible)
 }
 
 type keptListing struct {
@@ -196,11 +196,11 @@ func (m *Model) checkKept() error {
 			case k.request.Limit == 0 || len(want.Results) < int(k.request.Limit):
 				want.Results = append(want.Results, r)
 			default:
-				want.Older++
+				want.Omitted++
 			}
 		}
 		err := cmp.Or(k.err, sameList("the list", k.list.Results, want.Results),
-			equal("the number of older ones", k.list.Older, want.Older))
+			equal("the number of omitted ones", k.list.Omitted, want.Omitted))
 		if k.job != "" {
 			file, _, _ := m.gate.Results.Read(k.job)
 			err = cmp.Or(equal("whether its file is handed out", k.err == nil, permitted),

@@ -90,8 +90,8 @@ func listText(c *commandIO, list protocol.JobList, headlines []*results.Headline
 			now.Add(-j.Age).Format(time.DateTime), figures, cmp.Or(j.Owner, "-"), name)
 	}
 	_ = table.Flush()
-	if list.Older > 0 {
-		c.Printf("%d older jobs are not shown: see --limit\n", list.Older)
+	if list.Omitted > 0 {
+		c.Printf("%d earlier jobs are not shown: see --limit\n", list.Omitted)
 	}
 }
 

@@ -113,13 +113,13 @@ func keptFailure(err error) error {
 
 func (r *ResultsCommand) list(c *commandIO) error {
 	found := map[string]protocol.KeptResult{}
-	older := uint32(0)
+	omitted := uint32(0)
 	failed, err := r.eachGate(c, func(ctx context.Context, gateClient *client.Client) error {
 		list, err := gateClient.Kept(ctx, r.Name, r.Limit)
 		for _, kept := range list.Results {
 			found[kept.Job] = kept
 		}
-		older += list.Older
+		omitted += list.Omitted
 		return keptFailure(err)
 	})
 	if err != nil {
@@ -136,15 +136,15 @@ func (r *ResultsCommand) list(c *commandIO) error {
 		return cmp.Or(cmp.Compare(b.Started, a.Started), cmp.Compare(a.Job, b.Job))
 	})
 	if shown := min(len(list), int(r.Limit)); shown < len(list) {
-		older += uint32(len(list) - shown)
+		omitted += uint32(len(list) - shown)
 		list = list[:shown]
 	}
 	if r.JSON {
 		return keptJSON(c, list)
 	}
 	keptText(c, list)
-	if older > 0 {
-		c.Printf("%d older results are not shown: see --limit\n", older)
+	if omitted > 0 {
+		c.Printf("%d earlier results are not shown: see --limit\n", omitted)
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ func refuseOldGate(
 		if submitted.Edition >= edition {
 			continue
 		}
-		err := fmt.Errorf("the gate at %s has an older version of windtunnel, which ignores %s of workflow %s: "+
+		err := fmt.Errorf("the gate at %s has an earlier version of windtunnel, which ignores %s of workflow %s: "+
 			"upgrade the gate", gate, key, spec.Workflows[i].Name)
 		if submitted.Edition < protocol.MinEdition {
 			err = protocol.Unsupported("the gate at " + string(gate))

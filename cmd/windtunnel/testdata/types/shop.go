@@ -1,4 +1,4 @@
-// Package shop has types for --types. Its module is older than generics, and does not require windtunnel.
+// Package shop has types for --types. Its module predates generics, and does not require windtunnel.
 package shop
 
 import (

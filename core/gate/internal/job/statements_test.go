@@ -43,7 +43,7 @@ func TestVerdictsOnASecondResult(t *testing.T) {
 			r.Incarnation = 1
 			return r
 		}, verdictSuperseded, false},
-		{"under an older owner", func() protocol.Result {
+		{"under an earlier owner", func() protocol.Result {
 			r := said(9, 1, protocol.EndLost)
 			r.Token = owner - 1
 			return r

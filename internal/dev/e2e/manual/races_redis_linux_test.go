@@ -27,7 +27,8 @@ func TestRacesFindsALostUpdateInAServiceWithOnlyRedis(t *testing.T) {
 func TestRacesWithOnlyRedisRefusesWhatItWouldNotCompare(t *testing.T) {
 	need.Full(t)
 	need.Redis(t)
-	assert.Contains(t, newSQLiteService(t, "cache").races(2, "app.db wal 5", "--with=redis"), "pass --with sqlite:app.db")
+	printed := newSQLiteService(t, "cache").races(2, "app.db wal 5", "--with=redis")
+	assert.Contains(t, printed, "pass --with sqlite:app.db")
 	assert.Contains(t, newSQLiteService(t, "add").search(2, "--ignore=balance"+redisService), `begin with "redis:"`)
 }
 

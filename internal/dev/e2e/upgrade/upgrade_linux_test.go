@@ -211,13 +211,13 @@ func TestAChangeWhoseTestsAllSkipPassesWithANote(t *testing.T) {
 	p.expect(exitcode.NotStarted, "test ."+bounds)
 }
 
-const olderThanLibrary = "the command windtunnel is older than the library"
+const predatesLibrary = "the command windtunnel predates the library"
 
 // The library in testdata/later announces a newer protocol version than the command knows.
 func TestALaterLibraryFailsTheSearchWithTheRemedy(t *testing.T) {
 	need.Compiler(t)
 	p := newProject(t, filepath.Join("testdata", "later"), present, present)
-	require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1"+bounds), olderThanLibrary)
+	require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1"+bounds), predatesLibrary)
 }
 
 // The library of 0a92090c sends no records, so this command would see neither its clusters nor its findings.
@@ -236,6 +236,6 @@ func TestAnEarlierCommandFailsWithTheRemedy(t *testing.T) {
 	need.Full(t)
 	p := newProject(t, sample("module"), "0a92090c", present)
 	for _, test := range []string{"Type", "Cluster"} {
-		require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+bounds), olderThanLibrary)
+		require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+bounds), predatesLibrary)
 	}
 }

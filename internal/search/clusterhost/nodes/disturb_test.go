@@ -16,12 +16,12 @@ import (
 )
 
 func TestOverlappingEpisodesKeepTheDocumentedBounds(t *testing.T) {
-	for older, want := range map[bool]time.Duration{false: 100 * time.Millisecond, true: 300 * time.Millisecond} {
-		c := idleCluster(Run{Chooser: firstOf{}, Test: overlay.Run{SecondModel: older}}, newNode("a"), newNode("b"))
+	for second, want := range map[bool]time.Duration{false: 100 * time.Millisecond, true: 300 * time.Millisecond} {
+		c := idleCluster(Run{Chooser: firstOf{}, Test: overlay.Run{SecondModel: second}}, newNode("a"), newNode("b"))
 		a, b := c.roster.named("a"), c.roster.named("b")
 		a.Slow, b.Slow = 2*maxLinkDelay, maxLinkDelay
 		arrives(c, a, b, shm.FrameDatagram, 0)
-		require.Equal(t, c.net.MinLatency+want, sinceEpoch(b.Pending[0].At), "older failures replay as recorded")
+		require.Equal(t, c.net.MinLatency+want, sinceEpoch(b.Pending[0].At), "earlier failures replay as recorded")
 	}
 
 	slow := nodedisk.Faults{Slow: time.Second}

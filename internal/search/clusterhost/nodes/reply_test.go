@@ -161,7 +161,7 @@ func TestEpisodesHitRepliesOnlyForGuestsAndWorkloads(t *testing.T) {
 	}{
 		"Go programs":         {control.Disturb, func(*rig) {}, 0},
 		"a workload":          {control.DisturbWorkload, func(*rig) {}, 1},
-		"an older failure":    {control.Disturb, func(c *rig) { c.run.Test.SecondModel = true }, 1},
+		"an earlier failure":  {control.Disturb, func(c *rig) { c.run.Test.SecondModel = true }, 1},
 		"an installed server": {control.Disturb, func(c *rig) { c.roster.named("b").guest = &guestNode{} }, 1},
 	} {
 		for _, kind := range []string{"cut", "slow link", "pause"} {

@@ -31,7 +31,7 @@ func TestTheWaitOfASilentTestIsLimitedByTheHostsSteps(t *testing.T) {
 	}
 	c, _, _ := threeServers(choice.NewSeeded(1))
 	c.run.Test.SecondModel = true
-	require.Equal(t, 10*time.Minute, silentFor(c, time.Second), "older failures replay as recorded")
+	require.Equal(t, 10*time.Minute, silentFor(c, time.Second), "earlier failures replay as recorded")
 }
 
 func TestATestWithATimerIsNeverStuck(t *testing.T) {

@@ -94,14 +94,14 @@ func keep(binary string) (name string, _ error) {
 	}
 	name = fmt.Sprintf("%x", sha256.Sum256(data))
 	entries, _ := os.ReadDir(folder) // The folder may not exist yet.
-	var older []fs.FileInfo
+	var earlier []fs.FileInfo
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil && info.Name() != name {
-			older = append(older, info)
+			earlier = append(earlier, info)
 		}
 	}
-	slices.SortFunc(older, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
-	for _, info := range older[min(len(older), maxKept-1):] {
+	slices.SortFunc(earlier, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
+	for _, info := range earlier[min(len(earlier), maxKept-1):] {
 		_ = os.Remove(filepath.Join(folder, info.Name())) // Another search may have removed the file.
 	}
 	path := filepath.Join(folder, name)

@@ -13,22 +13,22 @@ import (
 // change that renumbers delays or power cuts needs a new flag in settings.Features, so that older failure files replay
 // on the machine that recorded them.
 type model struct {
-	older int // the number of an earlier version (see overlay.Run.FirstModel); 0 for lastModel
-	lacks settings.Features
+	version int // the number of an earlier version (see overlay.Run.FirstModel); 0 for lastModel
+	lacks   settings.Features
 }
 
 // lastModel is the last numbered version of the machine. Later changes are flags in settings.Features.
 const lastModel = 4
 
-var currentModel, firstModel, secondModel, thirdModel = model{}, older(1), older(2), older(3)
+var currentModel, firstModel, secondModel, thirdModel = model{}, earlierModel(1), earlierModel(2), earlierModel(3)
 
-func older(version int) model { return model{older: version, lacks: settings.UsualFeatures} }
+func earlierModel(version int) model { return model{version: version, lacks: settings.UsualFeatures} }
 
 // modelOf returns the model under which a failure was recorded.
 func modelOf(file explore.File) model {
 	c := settings.Read(file.Config)
 	if c.MachineModel < lastModel {
-		return older(max(c.MachineModel, 1))
+		return earlierModel(max(c.MachineModel, 1))
 	}
 	return model{lacks: settings.UsualFeatures &^ c.Features}
 }
@@ -51,7 +51,7 @@ func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
 	c.Features = settings.UsualFeatures&^t.model.lacks | t.Features
 	c.Inexact, c.RealSockets, c.Begins = t.Inexact, t.realSockets, t.begins
 	if t.model != firstModel {
-		c.MachineModel = cmp.Or(t.model.older, lastModel)
+		c.MachineModel = cmp.Or(t.model.version, lastModel)
 	}
 	for _, g := range guests {
 		if s := (settings.Server{Node: g.Node, Program: g.Program + " " + g.Version}); !slices.Contains(c.Servers, s) {

@@ -45,7 +45,7 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 	}
 	stored := StoredIn(t.Package, file)
 	file.Failure.Key = stored.Key
-	if f, formerKeys := t.FormerKeys(ctx, stored, file.Choices); stored.IsRenamed(f, formerKeys) {
+	if f, previousKeys := t.PreviousKeys(ctx, stored, file.Choices); stored.IsRenamed(f, previousKeys) {
 		file.Failure.Key, file.Failure.Function = f.Key, f.Function
 	}
 	return t, file
@@ -100,20 +100,20 @@ func StoredIn(p gotest.Package, file explore.File) verdict.Stored {
 	return verdict.StoredIn(p, file, HasGuessedKey(file))
 }
 
-// FormerKeys returns the failure of a run with some choices, and the keys that this failure may have had in the version
+// PreviousKeys returns the failure of a run with some choices, and the keys that it may have had in the version
 // of windtunnel that wrote the stored failure. It returns nothing, and makes no run, if no version has named such
 // failures differently.
-func (t Test) FormerKeys(
+func (t Test) PreviousKeys(
 	ctx context.Context, stored verdict.Stored, choices explore.Choices,
 ) (*explore.Failure, []string) {
-	if !stored.MayHaveFormerKey() {
+	if !stored.MayHavePreviousKey() {
 		return nil, nil
 	}
 	r, err := t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil)})
 	if err != nil {
 		return nil, nil
 	}
-	return r.Failure, stored.FormerKeys(r.Verdict, r.Output)
+	return r.Failure, stored.PreviousKeys(r.Verdict, r.Output)
 }
 
 // HasGuessedKey reports whether a failure file was written by a version that derived keys from the output of tests. The

@@ -79,7 +79,7 @@ func chooseSeed(chooser choice.Chooser) uint64 {
 
 // chooseCommonStart reports whether a run has the common start.
 func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
-	if t.model.older != currentModel.older || t.Cluster || t.With != nil {
+	if t.model.version != currentModel.version || t.Cluster || t.With != nil {
 		return false
 	}
 	weights := []uint32{1, 0} // The weights do not affect a replay, which gets its recorded answer.
@@ -91,7 +91,7 @@ func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 
 // choosePreemption returns the value of runserver.Options.Preempts for a run with its own start.
 func (t Test) choosePreemption(chooser choice.Chooser) bool {
-	if t.model.older != currentModel.older || t.Cluster || t.With != nil {
+	if t.model.version != currentModel.version || t.Cluster || t.With != nil {
 		return false
 	}
 	weights := []uint32{1, 0} // The weights do not affect a replay, which gets its recorded answer.

@@ -153,18 +153,18 @@ func (p *replayer) recognize(test run.Test, stored verdict.Stored, r *findings.R
 	if now == nil {
 		return
 	}
-	_, formerKeys := test.FormerKeys(p.env.ctx, stored, r.Choices)
-	p.recordRenaming(test.Package.Path+"."+lastMember(test.Name), now, formerKeys)
-	if !stored.MayBe(now, formerKeys) {
+	_, previousKeys := test.PreviousKeys(p.env.ctx, stored, r.Choices)
+	p.recordRenaming(test.Package.Path+"."+lastMember(test.Name), now, previousKeys)
+	if !stored.MayBe(now, previousKeys) {
 		r.Verdict = explore.OtherFailure
 	} else if r.Verdict == explore.OtherFailure {
 		r.Verdict = explore.SameFailure
 	}
 }
 
-func (p *replayer) recordRenaming(scenario string, now *explore.Failure, formerKeys []string) {
+func (p *replayer) recordRenaming(scenario string, now *explore.Failure, previousKeys []string) {
 	path, name, _ := TestOf(scenario)
-	p.env.Recorder.Renamed(shards.Renaming{Scenario: path + "." + topOf(name), Key: now.Key, Former: formerKeys})
+	p.env.Recorder.Renamed(shards.Renaming{Scenario: path + "." + topOf(name), Key: now.Key, Previous: previousKeys})
 }
 
 // noteLost notes and prints that a replay has passed, or has had a failure other than the accepted failure of its file.
@@ -208,7 +208,7 @@ func (p *replayer) knownAs(test run.Test, found explore.Found) *knownFailure {
 		return k
 	}
 	for _, k := range p.lost.of(scenario) {
-		if !k.stored.IsRenamed(test.FormerKeys(p.env.ctx, k.stored, found.File.Choices)) {
+		if !k.stored.IsRenamed(test.PreviousKeys(p.env.ctx, k.stored, found.File.Choices)) {
 			continue
 		}
 		p.lost = slices.DeleteFunc(p.lost, func(other *knownFailure) bool {

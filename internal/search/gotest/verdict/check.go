@@ -48,7 +48,7 @@ func (j judge) failedCheck() (_ records.Entry, ok bool) {
 var logged = regexp.MustCompile(`(?s)^([^\n]+?\.go):(\d+): ?(.*)$`)
 
 // checkFailure describes a failed check, and returns the keys that released versions may have given to it.
-func (j judge) checkFailure(check records.Entry) (f *explore.Failure, formerKeys []string) {
+func (j judge) checkFailure(check records.Entry) (f *explore.Failure, previousKeys []string) {
 	if f, ok := j.ginkgoFailure(check); ok {
 		return f, []string{unknownKey}
 	}
@@ -56,7 +56,7 @@ func (j judge) checkFailure(check records.Entry) (f *explore.Failure, formerKeys
 	if parts := logged.FindStringSubmatch(check.Text); parts != nil {
 		file, line, message = parts[1], parts[2], unindent(parts[3])
 	}
-	former := j.pkg.Relative(filepath.Join(j.pkg.Folder, file)) + ":" + line
+	previous := j.pkg.Relative(filepath.Join(j.pkg.Folder, file)) + ":" + line
 	if calls(check.Stack, goleak) {
 		f = j.leftGoroutines()
 		f.Message = gotest.Clip(message, 20)
@@ -70,7 +70,7 @@ func (j judge) checkFailure(check records.Entry) (f *explore.Failure, formerKeys
 	switch {
 	// The message's line is not in the stack if a helper has added this cleanup, or has started this subtest.
 	case at < 0 && hasMessage:
-		return &explore.Failure{Key: former, Message: message}, nil
+		return &explore.Failure{Key: previous, Message: message}, nil
 	case at < 0: // Fail or FailNow without a message, perhaps after a log
 		at = j.ownFrame(check.Stack)
 		message = cmp.Or(message, gotest.LastLines(j.printed(), 10))
@@ -79,11 +79,11 @@ func (j judge) checkFailure(check records.Entry) (f *explore.Failure, formerKeys
 		return &explore.Failure{Key: unknownKey, Message: message}, nil
 	}
 	f = &explore.Failure{Key: j.position(check.Stack[at]), Message: message}
-	formerKeys = []string{former, f.Key, unknownKey}
+	previousKeys = []string{previous, f.Key, unknownKey}
 	if callers := check.Stack[at+1:]; len(callers) > 0 && gotest.IsTestFile(callers[0].File) {
 		f.Key += " called from " + j.position(callers[0]) // a helper without t.Helper has many checks at one line
 	}
-	return f, formerKeys
+	return f, previousKeys
 }
 
 // unindent removes the indentation that package testing gives to the later lines of a message.

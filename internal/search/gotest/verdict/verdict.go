@@ -30,7 +30,7 @@ type Verdict struct {
 	// Internal is set if Failure is a crash of the simulator, in the process of the test or of a node.
 	Internal *InternalError
 
-	formerKeys []string // see HadKey
+	previousKeys []string // see HadKey
 }
 
 // Details are the extra facts that some failures have. At most one of Program, Store and EndedNode is set.
@@ -127,22 +127,22 @@ func (j judge) describe(v *Verdict) {
 			return
 		}
 		v.Failure, v.EndedNode = j.nodeFailure(node), node.Name
-		v.formerKeys = []string{nodeEnds(node)}
+		v.previousKeys = []string{nodeEnds(node)}
 		if SymptomOf(v.Failure) == DataRace {
-			v.formerKeys = append(v.formerKeys, j.locate(DataRace, node.Log.Race).Key)
-			v.formerKeys = append(v.formerKeys, j.ofNode(node).wrapperKeys()...)
+			v.previousKeys = append(v.previousKeys, j.locate(DataRace, node.Log.Race).Key)
+			v.previousKeys = append(v.previousKeys, j.ofNode(node).wrapperKeys()...)
 		}
 		return
 	}
-	v.Failure, v.formerKeys = j.processFailure()
+	v.Failure, v.previousKeys = j.processFailure()
 	if s := SymptomOf(v.Failure); s == Deadlock || s == OutOfSteps {
 		v.Waiters = j.waiters(j.log.Dump)
 	}
-	v.formerKeys = append(v.formerKeys, j.wrapperKeys()...)
+	v.previousKeys = append(v.previousKeys, j.wrapperKeys()...)
 	released := j
 	released.released = true
 	if end := released.end(); end != nil {
-		v.formerKeys = append(v.formerKeys, end.Key)
+		v.previousKeys = append(v.previousKeys, end.Key)
 	}
 	if found := j.programFailure(v.Failure); found != nil {
 		stuck, _ := j.log.First(records.Stuck)
@@ -160,7 +160,7 @@ func (j judge) describe(v *Verdict) {
 
 // processFailure returns the failure of the test's own process, and the keys that released versions may have given to
 // it.
-func (j judge) processFailure() (f *explore.Failure, formerKeys []string) {
+func (j judge) processFailure() (f *explore.Failure, previousKeys []string) {
 	check, checkFailed := j.failedCheck()
 	end := j.end()
 	switch {
@@ -170,16 +170,16 @@ func (j judge) processFailure() (f *explore.Failure, formerKeys []string) {
 	case !checkFailed:
 		return end, nil
 	}
-	f, formerKeys = j.checkFailure(check)
+	f, previousKeys = j.checkFailure(check)
 	switch {
 	case end == nil:
-		return f, formerKeys
+		return f, previousKeys
 	case end.Blocked, SymptomOf(end) == DataRace, SymptomOf(end).crash() && !InTestCode(end):
 		end.Message += earlierFailure + f.Key + ": " + f.Message
 		return end, nil
 	}
 	f.Message += laterFailure + end.Key + ": " + end.Message
-	return f, formerKeys
+	return f, previousKeys
 }
 
 // failedAt returns when the test has failed, on the clock of the run's events.

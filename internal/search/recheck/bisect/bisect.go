@@ -69,7 +69,7 @@ func (r Result) String() string {
 	}
 	if !r.Caveats.None() {
 		return fmt.Sprintf("first bad commit: %s\nnot sure: before it, %v; the commit may only have changed how "+
-			"an older bug shows\n", r.Commits[0], r.Caveats)
+			"an earlier bug shows\n", r.Commits[0], r.Caveats)
 	}
 	verdict, advice := "sure", ""
 	if r.Clean < confirmations {
@@ -78,11 +78,11 @@ func (r Result) String() string {
 		verdict, advice = "not sure", "; use more --seeds"
 	}
 	if r.EditsTests {
-		advice += "\nnot checked: whether the commit's edit of the test files only exposes an older bug " +
+		advice += "\nnot checked: whether the commit's edit of the test files only exposes an earlier bug " +
 			"(search its parent with these test files)"
 	}
 	return fmt.Sprintf("first bad commit: %s\n%s: %d of %d new searches fail there, and 0 of %d before it; if the bug "+
-		"were older, the chance of that would be %.1f%%%s\n",
+		"came earlier, the chance of that would be %.1f%%%s\n",
 		r.Commits[0], verdict, r.Found, confirmations, r.Clean, 100*r.Chance(), advice)
 }
 
@@ -127,7 +127,7 @@ func (b Bisection) expect(ctx context.Context, commit, name string, want verdict
 	case got == untestable:
 		return fmt.Errorf("%s cannot be tested: name a commit that builds, and whose test runs and mostly passes", name)
 	case got == fails:
-		return fmt.Errorf("%s has the failure, too: name an older commit", name)
+		return fmt.Errorf("%s has the failure, too: name an earlier commit", name)
 	}
 	return fmt.Errorf("%s does not have the failure: name the commit in which it was found, or use more --seeds", name)
 }
@@ -160,7 +160,7 @@ func (b Bisection) between(ctx context.Context, good, bad string) (Result, error
 			return r, err
 		}
 		if b.tree.isAncestor(ctx, bad, good) {
-			return Result{}, fmt.Errorf("%s has the failure, and is not newer than %s: name an older commit",
+			return Result{}, fmt.Errorf("%s has the failure, and is not newer than %s: name an earlier commit",
 				b.tree.describe(ctx, bad), b.Good)
 		}
 		if !b.tree.isAncestor(ctx, good, bad) { // bad is on a branch that forked before good

@@ -23,7 +23,7 @@ func TestOnlyASecretThatSerialOrdersHandOutOnceIsDisclosedTwice(t *testing.T) {
 		"an echo of the row": {before: "a|swordfish", client: Client{Received: known}},
 		"an echo of the URL": {before: "a|swordfish", client: Client{Requests: []string{"/swordfish"}}},
 		"a title that stays": {before: "new|swordfish", after: "seen|swordfish"},
-		"a former state":     {before: "a|swordfish", after: "a|tuna"},
+		"a previous state":   {before: "a|swordfish", after: "a|tuna"},
 		"a constant message": {before: "a|other text"},
 		"two allowed views":  {before: "a|swordfish", always: true},
 	} {

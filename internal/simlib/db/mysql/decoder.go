@@ -255,7 +255,7 @@ func (d *decoder) takePrepared(body payload, _ time.Duration) {
 func (d *decoder) expectColumns(
 	c *command, count int, types *[]mysqlType, then func(outcome, time.Duration),
 ) {
-	if count == 0 && d.has(capDeprecateEOF) {
+	if count == 0 && d.has(capOmitsEOF) {
 		then(outcome{}, 0)
 		return
 	}

@@ -46,12 +46,12 @@ func mysqlDialogue(capabilities uint64) []string {
 			all = append(all, "\x03def\x00\x00\x00\x01v\x00"+when(capExtendedColumns, "\x00", "")+
 				"\x0c\x00\x00\x00\x00\x00\x00"+string([]byte{t})+"\x00\x00\x00\x00\x00")
 		}
-		if capabilities&capDeprecateEOF == 0 {
+		if capabilities&capOmitsEOF == 0 {
 			all = append(all, "\xfe\x00\x00\x01\x00")
 		}
 		return all
 	}
-	end := when(capDeprecateEOF, "\xfe"+okPacket(0, statusInTransaction)[1:], "\xfe\x00\x00\x01\x00")
+	end := when(capOmitsEOF, "\xfe"+okPacket(0, statusInTransaction)[1:], "\xfe\x00\x00\x01\x00")
 	query := func(sql string) string { return packets(0, "\x03"+when(capQueryAttributes, "\x00\x01", "")+sql) }
 	execute := func(types, value string) string {
 		return packets(0,
@@ -84,7 +84,7 @@ func mysqlDialogue(capabilities uint64) []string {
 }
 
 func randomCapabilities(random *rand.Rand) uint64 {
-	return random.Uint64() & (capDeprecateEOF | capQueryAttributes | capExtendedColumns | capCachedColumns)
+	return random.Uint64() & (capOmitsEOF | capQueryAttributes | capExtendedColumns | capCachedColumns)
 }
 
 func TestMySQLTrafficIsReadWithAnyCapabilitiesHoweverItIsSplit(t *testing.T) {

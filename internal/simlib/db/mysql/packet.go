@@ -21,7 +21,7 @@ const (
 	capMultiStatements = 1 << 16
 	capMultiResults    = 1 << 17
 	capPluginLogin     = 1 << 19
-	capDeprecateEOF    = 1 << 24
+	capOmitsEOF        = 1 << 24
 	capOptionalColumns = 1 << 25
 	capZstd            = 1 << 26
 	capQueryAttributes = 1 << 27

@@ -36,9 +36,9 @@ func Span(module string, a settings.Anchor, scope settings.Scope) (first, last s
 	return first, last, false
 }
 
-// FormerCaller returns the first line of an anchor's function. ok is true if the anchor's line called a function named
-// callee, and an edit has removed that call from the anchor's function.
-func FormerCaller(module string, a settings.Anchor, callee string) (_ settings.Line, ok bool) {
+// PreviousCaller returns the first line of an anchor's function. ok is true if the anchor's line called a function
+// named callee, and an edit has removed that call from the anchor's function.
+func PreviousCaller(module string, a settings.Anchor, callee string) (_ settings.Line, ok bool) {
 	calls := func(l settings.Line) bool { return strings.Contains(l.Text, callee+"(") }
 	function := functionIn(module, a)
 	if callee == "" || !calls(a.Line) || len(function) == 0 || slices.ContainsFunc(function, calls) {

@@ -3,7 +3,7 @@ package draws
 import (
 	secure "crypto/rand"
 	"hash/maphash"
-	former "math/rand"
+	v1 "math/rand"
 	"math/rand/v2"
 	"os"
 	"testing"
@@ -13,9 +13,9 @@ import (
 func init() {
 	map[string]func(){
 		"nothing":  func() {},
-		"constant": func() { former.NewSource(1).Int63() },
-		"time":     func() { former.NewSource(time.Now().UnixNano()) },
-		"v1":       func() { former.Int() },
+		"constant": func() { v1.NewSource(1).Int63() },
+		"time":     func() { v1.NewSource(time.Now().UnixNano()) },
+		"v1":       func() { v1.Int() },
 		"v2":       func() { rand.Int() },
 		"hash":     func() { maphash.MakeSeed() },
 		"crypto":   func() { secure.Text() },

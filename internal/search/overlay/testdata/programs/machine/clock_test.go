@@ -15,17 +15,17 @@ func TestReadsNoClock(t *testing.T) {
 	t.Run("", func(*testing.T) { time.Sleep(time.Millisecond) })
 }
 
-// All wall clocks agree, and files from before the run are older than it.
+// All wall clocks agree, and files from before the run precede it.
 func TestWallClocks(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "file")
 	os.WriteFile(name, []byte{1}, 0o600)
 	written, _ := os.Stat(name)
-	older, _ := os.Stat("go.mod")
+	existing, _ := os.Stat("go.mod")
 	var call syscall.Timeval
 	syscall.Gettimeofday(&call)
 	now := time.Now()
 	observe(now.UTC().Format(time.DateTime), written.ModTime().Unix() == now.Unix(), call.Sec == now.Unix(),
-		older.ModTime().Before(written.ModTime()))
+		existing.ModTime().Before(written.ModTime()))
 }
 
 var allocated = new([100]byte) // allocated after package lister is initialised

@@ -15,7 +15,7 @@ import (
 )
 
 // Stored is the failure of a file, which an earlier version may have written. If you change the key of some failures,
-// add their old key to Verdict.formerKeys, and define in this file which failure files can have the old key. Replays,
+// add their old key to Verdict.previousKeys, and define in this file which failure files can have the old key. Replays,
 // accepted.yaml and merges then follow the change.
 type Stored struct {
 	*explore.Failure
@@ -81,9 +81,9 @@ func (s Stored) MayHaveMoved() bool {
 	return len(s.traced) < len(IdentityOf(s.pkg, s.Failure).Positions())
 }
 
-// MayHaveFormerKey reports whether the stored failure may have another key now. Files of version 78240dc7 name a data
+// MayHavePreviousKey reports whether the stored failure may have another key now. Files of version 78240dc7 name a data
 // race after the outermost line of its goroutine. Files of version 80e9fd14 name a node's exit after the node.
-func (s Stored) MayHaveFormerKey() bool {
+func (s Stored) MayHavePreviousKey() bool {
 	return s.Guessed || SymptomOf(s.Failure) == DataRace || isNodeEnd(s.Failure)
 }
 
@@ -99,31 +99,31 @@ func isNodeEnd(f *explore.Failure) bool { return !f.Invariant && nodeEndKey.Matc
 // HadKey reports whether a released version may have used the given key for this failure. Such versions named a
 // failure after the way in which the process ended, and knew less about its line.
 func (v Verdict) HadKey(key string) bool {
-	return v.Failure != nil && (key == v.Failure.Key || slices.Contains(v.formerKeys, key))
+	return v.Failure != nil && (key == v.Failure.Key || slices.Contains(v.previousKeys, key))
 }
 
-// FormerKeys returns the keys that the version which wrote the file may have given to the failure of a run. v is the
+// PreviousKeys returns the keys that the version which wrote the file may have given to the failure of a run. v is the
 // run's verdict, and output is what it has printed.
-func (s Stored) FormerKeys(v Verdict, output []byte) []string {
+func (s Stored) PreviousKeys(v Verdict, output []byte) []string {
 	switch {
 	case v.Failure == nil:
 	case s.Guessed && Logged(output, s.Key):
-		return append([]string{s.Key, v.Failure.Key}, v.formerKeys...)
+		return append([]string{s.Key, v.Failure.Key}, v.previousKeys...)
 	case s.Guessed:
-		return append([]string{v.Failure.Key}, v.formerKeys...)
+		return append([]string{v.Failure.Key}, v.previousKeys...)
 	case SymptomOf(v.Failure) == DataRace && strings.Contains(s.Message, v.Failure.Function+"()"):
-		return v.formerKeys
+		return v.previousKeys
 	case s.IsExit(v.Failure):
-		return v.formerKeys
+		return v.previousKeys
 	}
 	return nil
 }
 
-// IsRenamed reports whether f is the stored failure under a new key, in unchanged code. formerKeys are the keys that
+// IsRenamed reports whether f is the stored failure under a new key, in unchanged code. previousKeys are the keys that
 // older versions give to f. These versions give all data races of a goroutine one key, so the stored report must also
 // contain the line of the access.
-func (s Stored) IsRenamed(f *explore.Failure, formerKeys []string) bool {
-	if !slices.Contains(formerKeys, s.Key) {
+func (s Stored) IsRenamed(f *explore.Failure, previousKeys []string) bool {
+	if !slices.Contains(previousKeys, s.Key) {
 		return false
 	}
 	file, line, _ := findings.Position(f)
@@ -139,13 +139,13 @@ var (
 
 // MayBe is a lenient [Stored.Is] for the failure that the file's own replay has had. The same schedule makes the same
 // failure likely, so MayBe accepts a changed line even if that line could not be tracked through the edits.
-func (s Stored) MayBe(f *explore.Failure, formerKeys []string) bool {
+func (s Stored) MayBe(f *explore.Failure, previousKeys []string) bool {
 	inSameFile := func(key string) bool {
 		return lineNumber.ReplaceAllString(key, "") == lineNumber.ReplaceAllString(s.Key, "")
 	}
 	wasKey := func(key string) bool { return key == s.Key || len(s.traced) == 0 && inSameFile(key) }
 	switch {
-	case s.Is(f), slices.ContainsFunc(formerKeys, wasKey):
+	case s.Is(f), slices.ContainsFunc(previousKeys, wasKey):
 		return true
 	case f == nil || !s.mayHaveMovedTo(f):
 		return false

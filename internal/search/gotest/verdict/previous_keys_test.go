@@ -19,7 +19,7 @@ func TestAStoredFailureIsDistinguishedFromOtherFailures(t *testing.T) {
 	for name, c := range map[string]struct {
 		stored    Stored
 		now       *explore.Failure
-		former    string
+		previous  string
 		is, mayBe bool
 	}{
 		"the race":       {race, failure("data race at a.go:40", "a.add", ""), race.Key, true, true},
@@ -30,9 +30,9 @@ func TestAStoredFailureIsDistinguishedFromOtherFailures(t *testing.T) {
 		"another check":  {check, failure("a_test.go:11", "", "it is closed"), check.Key, false, false},
 		"a panic":        {guessed, failure("panic at a.go:3", "a.add", ""), "", false, false},
 	} {
-		former := c.stored.FormerKeys(Verdict{Failure: c.now, formerKeys: []string{c.former}}, nil)
-		require.Equal(t, c.is, c.stored.IsRenamed(c.now, former), name)
-		require.Equal(t, c.mayBe, c.stored.MayBe(c.now, former), name)
+		previous := c.stored.PreviousKeys(Verdict{Failure: c.now, previousKeys: []string{c.previous}}, nil)
+		require.Equal(t, c.is, c.stored.IsRenamed(c.now, previous), name)
+		require.Equal(t, c.mayBe, c.stored.MayBe(c.now, previous), name)
 	}
 }
 
@@ -47,9 +47,9 @@ func TestExitsOfANodeAreDistinguishedByTheirMessages(t *testing.T) {
 		s := Stored{Failure: of(stored, "no settings")}
 		for message, want := range map[string]bool{"no settings": true, "the data is corrupt": false} {
 			f := of(now, message)
-			former := s.FormerKeys(Verdict{Failure: f, formerKeys: []string{"node a ends"}}, nil)
-			require.Equal(t, want, s.MayBe(f, former), "%s: %s", stored, message)
-			require.Equal(t, want && stored == "node a ends", s.MayHaveFormerKey() && s.IsRenamed(f, former), stored)
+			keys := s.PreviousKeys(Verdict{Failure: f, previousKeys: []string{"node a ends"}}, nil)
+			require.Equal(t, want, s.MayBe(f, keys), "%s: %s", stored, message)
+			require.Equal(t, want && stored == "node a ends", s.MayHavePreviousKey() && s.IsRenamed(f, keys), stored)
 		}
 	}
 }
