@@ -2,7 +2,6 @@ package flaky
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -11,8 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf16"
 
+	"github.com/windtunnel/windtunnel/internal/base/textfile"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/message"
@@ -91,27 +90,16 @@ func readLog(name string, size int64) (string, error) {
 	defer file.Close()
 	data, err := io.ReadAll(io.LimitReader(file, maxLog+1))
 	begins := func(magic string) bool { return bytes.HasPrefix(data, []byte(magic)) }
-	switch zero := bytes.IndexByte(data, 0); {
+	switch {
 	case err != nil:
 		return "", err
 	case len(data) > maxLog:
 		return "", tooLarge
 	case begins("PK\x03\x04"), begins("\x1f\x8b"):
 		return "", errors.New("it is compressed; unpack it, and pass the log of the job that has failed")
-	case begins("\xff\xfe"), zero == 1:
-		return decode16(data, binary.LittleEndian), nil
-	case begins("\xfe\xff"), zero == 0:
-		return decode16(data, binary.BigEndian), nil
 	}
-	return string(data), nil
-}
-
-func decode16(data []byte, order binary.ByteOrder) string {
-	units := make([]uint16, len(data)/2)
-	for i := range units {
-		units[i] = order.Uint16(data[2*i:])
-	}
-	return string(utf16.Decode(units))
+	text, err := textfile.Decode(data, nil)
+	return string(text), err
 }
 
 func topOf(test string) string { return strings.Split(test, "/")[0] }

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/base/textfile"
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
@@ -75,7 +76,11 @@ func (r Reader) text(name, script string) (Migration, error) {
 	if r.SecondModel {
 		return Single(name, script), nil
 	}
-	script = decodeText(script)
+	text, err := textfile.Decode([]byte(script), nil)
+	if err != nil {
+		return Migration{}, fmt.Errorf("migration %s: %w", name, err)
+	}
+	script = string(text)
 	if splittingTool.MatchString(script) { // goose and sql-migrate read lines.
 		script = strings.ReplaceAll(script, "\r\n", "\n")
 	}

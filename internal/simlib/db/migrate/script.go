@@ -1,12 +1,10 @@
 package migrate
 
 import (
-	"encoding/binary"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf16"
 
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/simlib/db/mysql"
@@ -127,22 +125,4 @@ func withoutPsqlCommands(statements []dbwire.Query) ([]dbwire.Query, error) {
 		}
 	}
 	return statements, nil
-}
-
-// decodeText returns the content of a file as UTF-8, without a byte order mark. Windows PowerShell writes UTF-16.
-func decodeText(content string) string {
-	var order binary.ByteOrder
-	switch {
-	case strings.HasPrefix(content, "\xff\xfe"):
-		order = binary.LittleEndian
-	case strings.HasPrefix(content, "\xfe\xff"):
-		order = binary.BigEndian
-	default:
-		return strings.TrimPrefix(content, "\uFEFF")
-	}
-	var units []uint16
-	for rest := []byte(content[2:]); len(rest) >= 2; rest = rest[2:] {
-		units = append(units, order.Uint16(rest))
-	}
-	return string(utf16.Decode(units))
 }

@@ -57,6 +57,7 @@ func parseHelpers(module, folder string, tests testSyntax) (all []testSyntax) {
 	return all
 }
 
+// moduleLine replaces package modfile, because users' tests link this package and would have to require x/mod.
 var moduleLine = regexp.MustCompile(`(?m)^module\s+"?([^\s"]+)`)
 
 // parseFiles parses the test files of a folder, or its other Go files. It skips files that cannot be read or parsed.
