@@ -162,7 +162,13 @@ func seededHold(gp *g, b *synctestBubble) {
 // reset, or if time may no longer pass. Otherwise a goroutine would outlive its test only because it was delayed.
 func seededCheckHold(b *synctestBubble) {
 	gp, until := seededDeadlines.held.ptr(), seededDeadlines.until
-	if gp != nil && (*seededDeadlineEntry(until.timer) != until || !seededMayHold(b)) {
-		gp.seeded.place = min(gp.seeded.place, b.now)
+	if gp == nil || gp.seeded.place <= b.now || *seededDeadlineEntry(until.timer) == until && seededMayHold(b) {
+		return
+	}
+	gp.seeded.place = b.now
+	for slot := range b.seeded.runnable.used {
+		if b.seeded.runnable.at(slot) == gp {
+			b.seeded.runnable.set(slot, gp)
+		}
 	}
 }

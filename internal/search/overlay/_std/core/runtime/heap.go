@@ -68,9 +68,11 @@ func seededGC() {
 
 // seededHurryFinalizers ends the delays of finalizers and cleanups, and reports whether any can run.
 func seededHurryFinalizers() (canRun bool) {
-	for gp := seeded.bubble.seeded.runnable.head.ptr(); gp != nil; gp = gp.schedlink.ptr() {
-		if seededRunsFinalizers(gp) {
+	queue := &seeded.bubble.seeded.runnable
+	for slot := range queue.used {
+		if gp := queue.at(slot); gp != nil && seededRunsFinalizers(gp) {
 			gp.seeded.delayed, canRun = 0, true
+			queue.set(slot, gp)
 		}
 	}
 	return canRun

@@ -15,8 +15,9 @@ var seededIdleAt uint64
 // stack of the runnable goroutine with the most operations.
 func seededWatchPolling(b *synctestBubble) {
 	var busiest *g
-	for gp := b.seeded.runnable.head.ptr(); gp != nil; gp = gp.schedlink.ptr() {
-		if busiest == nil || gp.seeded.points > busiest.seeded.points {
+	for slot := range b.seeded.runnable.used {
+		gp := b.seeded.runnable.at(slot)
+		if gp != nil && (busiest == nil || gp.seeded.points > busiest.seeded.points) {
 			busiest = gp
 		}
 	}

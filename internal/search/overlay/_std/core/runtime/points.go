@@ -178,7 +178,7 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 		frame := getfp()
 		systemstack(func() { seededLogPoint(gp, shm.Performs, frame, object, access, cases) })
 	}
-	if run.ModuleLen != 0 && !gp.seeded.exempt && !shm.IsPath(uint64(object)) { // See seededVisitPaths.
+	if run.ModuleLen != 0 && seededHasVisits(gp) && !shm.IsPath(uint64(object)) { // See seededVisitPaths.
 		// On the goroutine's own stack this could make the stack grow, which would move the program's data.
 		frame := getfp()
 		systemstack(func() { seededVisit(gp, frame, object, access, cases, sends) })
@@ -206,19 +206,9 @@ func seededGivesWay(gp *g, b *synctestBubble, kind uint64) bool {
 			unlock(&b.mu)
 		}
 	default:
-		return gp.seeded.rank != 0 && seededOutranked(gp, b)
+		return gp.seeded.rank != 0 && b.seeded.runnable.hasBefore(seededUsed(), int64(gp.seeded.rank))
 	}
 	return true
-}
-
-// seededOutranked reports whether another runnable goroutine must run before gp, which has a rank.
-func seededOutranked(gp *g, b *synctestBubble) bool {
-	for other := b.seeded.runnable.head.ptr(); other != nil; other = other.schedlink.ptr() {
-		if other.seeded.delayed <= seededUsed() || other.seeded.place < int64(gp.seeded.rank) {
-			return true
-		}
-	}
-	return false
 }
 
 // seededIsCalling reports whether a point belongs to package reflect, which is about to call a function of the test or

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the queue of runnable goroutines, and which of them runs next.
+// Added to package runtime by windtunnel: which runnable goroutine runs next.
 
 package runtime
 
@@ -39,7 +39,11 @@ func seededEnqueue(gp *g) {
 	if gp.seeded.rank != 0 && gp.seeded.delayed == 0 {
 		gp.seeded.delay(int64(gp.seeded.rank))
 	}
-	b.seeded.runnable.pushBack(gp)
+	if gp == seeded.collecting {
+		seeded.collectorReady = true
+	} else {
+		b.seeded.runnable.push(gp)
+	}
 }
 
 // seededUsed returns the step count against which delays expire. Points count, too: a goroutine that polls without
@@ -63,25 +67,10 @@ func (s *seededG) delay(place int64) {
 
 // seededRunnable reports whether a goroutine of the program can run.
 func seededRunnable() bool {
-	b := seeded.bubble
-	if b == nil || b.seeded.runnable.empty() {
-		return false
+	if seeded.collecting != nil {
+		return seeded.collectorReady
 	}
-	if seeded.collecting == nil {
-		return true
-	}
-	_, waits := seededFind(&b.seeded.runnable, seeded.collecting)
-	return waits
-}
-
-// seededFind returns the goroutine before gp in a queue, and whether gp is there.
-func seededFind(queue *gQueue, gp *g) (before *g, found bool) {
-	for at := queue.head.ptr(); at != nil; before, at = at, at.schedlink.ptr() {
-		if at == gp {
-			return before, true
-		}
-	}
-	return nil, false
+	return seeded.bubble != nil && !seeded.bubble.seeded.runnable.empty()
 }
 
 // seededDequeue removes the goroutine that runs next from the queue.
@@ -91,18 +80,16 @@ func seededDequeue() *g {
 		return nil
 	}
 	seededLogBlock()
-	if seeded.collecting == nil {
-		seededNotice()
-	}
-	if b.seeded.runnable.empty() {
-		return nil
-	}
-	if seeded.collecting != nil {
-		before, found := seededFind(&b.seeded.runnable, seeded.collecting)
-		if !found {
+	if gp := seeded.collecting; gp != nil {
+		if !seeded.collectorReady {
 			return nil
 		}
-		return seededRemove(&b.seeded.runnable, before, seeded.collecting)
+		seeded.collectorReady = false
+		return seededEndDelay(gp)
+	}
+	seededNotice()
+	if b.seeded.runnable.empty() {
+		return nil
 	}
 	if b.seeded.exact == 0 {
 		seededPassTime(b)
@@ -168,17 +155,13 @@ func seededPick(b *synctestBubble) *g {
 	queue := &b.seeded.runnable
 	for {
 		seededCheckHold(b)
-		var before, first, beforeFirst *g
-		for gp := queue.head.ptr(); gp != nil; before, gp = gp, gp.schedlink.ptr() {
-			if gp.seeded.delayed <= seededUsed() {
-				if gp.seeded.delayed != 0 {
-					seeded.expired++
-				}
-				return seededRemove(queue, before, gp)
+		slot, allDelayed := queue.first(seededUsed())
+		first := queue.at(slot)
+		if !allDelayed {
+			if first.seeded.delayed != 0 {
+				seeded.expired++
 			}
-			if first == nil || gp.seeded.place < first.seeded.place {
-				first, beforeFirst = gp, before
-			}
+			return seededEndDelay(queue.remove(slot))
 		}
 		lock(&b.mu)
 		next := b.timers.wakeTime()
@@ -192,27 +175,14 @@ func seededPick(b *synctestBubble) *g {
 		}
 		unlock(&b.mu)
 		if !fires {
-			return seededRemove(queue, beforeFirst, first)
+			return seededEndDelay(queue.remove(slot))
 		}
 		b.timers.check(b.now, b)
 	}
 }
 
-// seededRemove removes gp, which follows before, from a queue.
-func seededRemove(queue *gQueue, before, gp *g) *g {
-	if before == nil {
-		queue.head = gp.schedlink
-	} else {
-		before.schedlink = gp.schedlink
-	}
-	if queue.tail.ptr() == gp {
-		queue.tail = 0
-		if before != nil {
-			queue.tail.set(before)
-		}
-	}
-	queue.size--
-	gp.schedlink = 0
+// seededEndDelay ends the delay of a goroutine that is about to run, and returns the goroutine.
+func seededEndDelay(gp *g) *g {
 	gp.seeded.delayed = 0
 	if gp == seededDeadlines.held.ptr() {
 		seededDeadlines.held = 0

@@ -30,6 +30,8 @@ var seeded struct {
 	startEnded bool
 	expired    uint64 // delays that hit their step limit because other goroutines stayed runnable
 	preempted  uint32 // the goroutine that is about to give way at a point; 0: none
+
+	collectorReady bool // the collecting goroutine is runnable; it is never in the queue
 }
 
 const (
@@ -45,7 +47,7 @@ const (
 type seededBubble struct {
 	inner     bool // it is a synctest.Test of the program
 	random    uint64
-	runnable  gQueue
+	runnable  seededQueue
 	exact     int           // the number of calls of seededNested, in which time passes only while all goroutines wait
 	shift     int64         // ns by which the wall clock of those calls differs
 	turn      chan struct{} // closed when those calls have ended; may be nil

@@ -37,8 +37,8 @@ func seededNested(b *synctestBubble, f func()) {
 
 // seededNestedRunnable reports whether a goroutine of a synctest.Test can run.
 func seededNestedRunnable(b *synctestBubble) bool {
-	for gp := b.seeded.runnable.head.ptr(); gp != nil; gp = gp.schedlink.ptr() {
-		if gp.seeded.nested {
+	for slot := range b.seeded.runnable.used {
+		if gp := b.seeded.runnable.at(slot); gp != nil && gp.seeded.nested {
 			return true
 		}
 	}

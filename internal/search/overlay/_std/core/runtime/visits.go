@@ -158,6 +158,24 @@ func seededVisitAt(gp *g, frame uintptr) (v shm.Visit, ok bool) {
 // replaces another one with the same index.
 var seededModuleObjects [1 << 9]uintptr
 
+// seededMatcher is the ID of the goroutine that compares the name of a subtest with -test.run, or 0.
+var seededMatcher uint32
+
+// seededMatches is called before and after that comparison. Its points get no visits, because a run of one subtest
+// has them for each subtest of the suite, and they affect no other goroutine of the program.
+//
+//go:linkname seededMatches
+func seededMatches(begins bool) {
+	seededMatcher = 0
+	if begins {
+		seededMatcher = getg().seeded.id
+	}
+}
+
+func seededHasVisits(gp *g) bool {
+	return !gp.seeded.exempt && (seededMatcher == 0 || gp.seeded.id != seededMatcher)
+}
+
 // seededVisit records a point of a goroutine, whose stack begins at a frame pointer.
 func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase, sends int) {
 	if seeded.run.Visits == shm.MaxVisits {

@@ -24,6 +24,9 @@ func seededSelection() string
 //go:linkname seededNamesNext runtime.seededNamesNext
 func seededNamesNext(test string)
 
+//go:linkname seededMatches runtime.seededMatches
+func seededMatches(begins bool)
+
 //go:linkname seededEnd runtime.seededEnd
 func seededEnd()
 
