@@ -81,7 +81,7 @@ type acceptCandidate struct {
 }
 
 // candidatesOf reads the failures of a search, sorted by their tests.
-func candidatesOf(c *console.Console, last accept.Search) (all []acceptCandidate, _ error) {
+func candidatesOf(c *console.Console, last accept.Search) (all []acceptCandidate, err error) {
 	kept := last.Unwritten
 	for _, path := range last.Files {
 		f, err := resolve(path)
@@ -94,12 +94,16 @@ func candidatesOf(c *console.Console, last accept.Search) (all []acceptCandidate
 		kept = append(kept, f.Kept)
 	}
 	slices.SortStableFunc(kept, func(a, b findings.Kept) int { return cmp.Compare(a.File.Scenario, b.File.Scenario) })
+	homes := map[[2]string]string{} // by the package and the folder of a failure; Home runs the go command
 	for _, k := range kept {
-		home, err := accept.Home(c.Ctx, k, last.Failures)
-		if err != nil {
-			return nil, err
+		path, _, _ := search.TestOf(k.File.Scenario)
+		key := [2]string{path, filepath.Dir(k.Path)}
+		if homes[key] == "" {
+			if homes[key], err = accept.Home(c.Ctx, k, last.Failures); err != nil {
+				return nil, err
+			}
 		}
-		all = append(all, acceptCandidate{Kept: k, home: home})
+		all = append(all, acceptCandidate{Kept: k, home: homes[key]})
 	}
 	return all, nil
 }

@@ -86,9 +86,8 @@ func Read(module string, l settings.Line) (_ settings.Line, exists bool) {
 // Find returns where a line is now in the module in a folder. It may have moved within its function, or to another
 // file of its package, and its function may have been renamed.
 func Find(module string, l settings.Line) (now settings.Line, ok bool) {
-	if l.Text == "" {
-		_, ok = Read(module, l)
-		return l, ok
+	if there, exists := Read(module, l); l.Text == "" || exists && there == l {
+		return l, exists
 	}
 	return among(l, readFolder(module, filepath.ToSlash(filepath.Dir(l.File))))
 }

@@ -8,7 +8,9 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
@@ -32,7 +34,24 @@ func readLines(module, file string) []settings.Line {
 	if err != nil {
 		return nil
 	}
-	return linesOf(file, string(text))
+	parsed.Lock()
+	defer parsed.Unlock()
+	if parsed.files[file].text != string(text) {
+		parsed.files[file] = parsedFile{string(text), linesOf(file, string(text))}
+	}
+	return slices.Clone(parsed.files[file].lines)
+}
+
+// parsed keeps the latest version of each file that readLines has read, by its path in its module. Without it, each
+// failure of a package would have the package parsed several times.
+var parsed = struct {
+	sync.Mutex
+	files map[string]parsedFile
+}{files: map[string]parsedFile{}}
+
+type parsedFile struct {
+	text  string
+	lines []settings.Line
 }
 
 // linesOf splits a file into lines, and gives each its function. It normalizes white space, which gofmt changes.
