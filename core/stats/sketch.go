@@ -97,11 +97,15 @@ func (s *Sketch) extendBins(low, high int) {
 		}
 		return
 	}
-	last := s.first + len(s.bins) - 1
-	if low < s.first {
-		grown := make([]uint64, max(last, high)-low+1)
-		copy(grown[s.first-low:], s.bins)
-		s.bins, s.first = grown, low
+	if below, old := s.first-low, s.bins; below > 0 {
+		if n := max(below+len(old), high-low+1); n <= cap(old) {
+			s.bins = old[:below+len(old)]
+		} else {
+			s.bins = make([]uint64, below+len(old), n)
+		}
+		copy(s.bins[below:], old)
+		clear(s.bins[:below])
+		s.first = low
 	}
 	if more := high - (s.first + len(s.bins) - 1); more > 0 {
 		s.bins = append(s.bins, make([]uint64, more)...)

@@ -11,7 +11,7 @@ package stall
 import (
 	"iter"
 	"slices"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -40,24 +40,21 @@ type Span struct{ From, Due, To core.Instant }
 
 // Log has the recent stalls. One task calls Beat, and any number may call the other methods. A Log that has had no beat
 // has no stalls.
-type Log struct{ state atomic.Pointer[state] }
-
-// state is immutable.
-type state struct {
+type Log struct {
+	mu        sync.Mutex   //simvet:allow leaf lock: nothing waits or yields under it
+	began     bool         // there has been a beat
 	beat, due core.Instant // the time of the last beat, and when the next beat is due
-	stalls    []Span       // the oldest first
+	stalls    []Span       // the oldest first; replaced but never changed, so a reader can keep the slice
 }
 
 // Beat records that the process runs at an instant, and that the next beat is due after next at the latest.
 func (l *Log) Beat(now core.Instant, next time.Duration) {
-	s := &state{beat: now, due: now.Add(next)}
-	if last := l.state.Load(); last != nil {
-		s.stalls = last.stalls
-		if now.Sub(last.due) > maxLate {
-			s.stalls = slices.Concat(s.stalls[max(len(s.stalls)+1-maxKept, 0):], []Span{{last.beat, last.due, now}})
-		}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.began && now.Sub(l.due) > maxLate {
+		l.stalls = slices.Concat(l.stalls[max(len(l.stalls)+1-maxKept, 0):], []Span{{l.beat, l.due, now}})
 	}
-	l.state.Store(s)
+	l.began, l.beat, l.due = true, now, now.Add(next)
 }
 
 // Between iterates over the parts of stalls that lie between two instants, the newest first. to must not be in the
@@ -68,11 +65,13 @@ func (l *Log) Between(from, to core.Instant) iter.Seq[Span] {
 		yieldPart := func(s Span) bool {
 			return s.From >= to || yield(Span{max(s.From, from), min(max(s.Due, from), to), min(s.To, to)})
 		}
-		s := l.state.Load()
-		if s == nil || from >= to || to.Sub(s.due) > maxLate && !yieldPart(Span{s.beat, s.due, to}) {
+		l.mu.Lock()
+		began, open, stalls := l.began, Span{l.beat, l.due, to}, l.stalls
+		l.mu.Unlock()
+		if !began || from >= to || to.Sub(open.Due) > maxLate && !yieldPart(open) {
 			return
 		}
-		for _, stall := range slices.Backward(s.stalls) {
+		for _, stall := range slices.Backward(stalls) {
 			if stall.To <= from || !yieldPart(stall) {
 				return
 			}
