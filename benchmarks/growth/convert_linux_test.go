@@ -1,6 +1,10 @@
 package growth
 
-import "fmt"
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+)
 
 // convertRows measures windtunnel init. The inputs name a port of this machine, to which init sends nothing.
 func convertRows() []row {
@@ -34,6 +38,7 @@ func convertRows() []row {
 		{"init/postman-requests", 1000, convert("--postman", `{"item": [`,
 			`{"name": "r%[1]d", "request": "http://127.0.0.1:1/a%[1]d"},`, `{"request": "http://127.0.0.1:1/"}]}`)},
 		{"init/vegeta-targets", 5000, convert("--vegeta", "", "GET http://127.0.0.1:1/items/%[1]d\n", "")},
+		{"init/recorded-requests", 100, record},
 		{"init/curl-fields", 500, func(s *sample) {
 			args := []string{"init", "job.yaml", "curl", "http://127.0.0.1:1/"}
 			for i := range s.n {
@@ -50,4 +55,19 @@ func convert(flag, head, item, tail string) func(*sample) {
 		s.write("source", head, s.n, item, tail)
 		s.windtunnel("init", "job.yaml", flag, "source").measure(0)
 	}
+}
+
+// record measures the recording of n requests, each of which gets a new token.
+func record(s *sample) {
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"token": "token-%x"}`, r.URL.Path)
+	}))
+	defer service.Close()
+	proxy := s.windtunnel("init", "job.yaml", "--record", service.URL)
+	address := proxy.address()
+	for i := range s.n {
+		s.get(fmt.Sprintf("http://%s/a%d", address, i))
+	}
+	proxy.stop().measure(0)
 }

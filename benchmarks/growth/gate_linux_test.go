@@ -15,7 +15,9 @@ func gateRows() []row {
 		{"gate/jobs", 10, func(s *sample) {
 			gate, _ := s.gateAfterJobs()
 			gate.stop().measure(0)
-			s.windtunnel("ledger", "verify", "data").measure(0)
+			for _, action := range []string{"inspect", "verify", "compact"} {
+				s.windtunnel("ledger", action, "data").measure(0)
+			}
 		}},
 		{"page/jobs", 10, func(s *sample) {
 			gate, address := s.gateAfterJobs()

@@ -24,17 +24,18 @@ type row struct {
 	measure func(*sample)
 }
 
-// quadratic lists the rows whose cost may grow quadratically: their limit is ten times the usual limit.
+// quadratic lists the rows whose work itself is quadratic. Their limit is ten times the usual limit.
 var quadratic = []string{
-	"races/pairs", // The work itself is quadratic: each pair of steps is a group.
-	"test/timers", // The scheduler looks at each delayed goroutine when it picks the next one.
+	"races/pairs",   // Each pair of steps is a group.
+	"test/subtests", // Each subtest gets runs of its own, and in each run the test's own loop goes through all subtests.
 }
 
 func TestGrowth(t *testing.T) {
 	need.Full(t)
 	shared := &programs{folder: t.TempDir(), built: map[string]string{}}
 	table := &strings.Builder{}
-	for _, r := range slices.Concat(libraryRows(), loadRows(), convertRows(), gateRows(), searchRows(), racesRows()) {
+	for _, r := range slices.Concat(libraryRows(), loadRows(), convertRows(), gateRows(), searchRows(), modeRows(),
+		failureRows(), clusterRows(), racesRows()) {
 		t.Run(r.name, func(t *testing.T) {
 			limit := float64(maxGrowth)
 			if slices.Contains(quadratic, r.name) {

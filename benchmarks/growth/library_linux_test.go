@@ -31,6 +31,8 @@ func libraryRows() []row {
 		{"blocking/cases", 1000, library("SelectCases")},
 		{"wire/elements", 5000, library("Elements")},
 		{"rpc/pending-calls", 400, library("PendingCalls")},
+		{"rpchttp/requests", 500, library("HTTPRequests")},
+		{"rpcgrpc/calls", 500, library("GRPCCalls")},
 		{"transport/calls", 3000, library("RealCalls")},
 		{"transport/nodes", 50, library("RealPeers")},
 		{"check/register-operations", 10_000, library("Register")},

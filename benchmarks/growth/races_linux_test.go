@@ -14,8 +14,9 @@ func racesRows() []row {
 	return []row{
 		{"races/steps", 20, func(s *sample) { s.races(s.n, 1, s.n, oneGroup) }},
 		{"races/pairs", 2, func(s *sample) { s.races(s.n, 1, s.n) }},
-		{"races/statements", 50, func(s *sample) { s.races(1, s.n, 1) }},
-		{"races/rows", 10_000, func(s *sample) { s.races(1, 1, s.n) }},
+		{"races/statements", 200, func(s *sample) { s.races(1, s.n, 1) }},
+		{"races/rows", 20_000, func(s *sample) { s.races(1, 1, s.n) }},
+		{"races/sqlite-rows", 10_000, racesOnSQLite},
 	}
 }
 
@@ -35,4 +36,17 @@ func (s *sample) races(steps, reads, rows int, args ...string) {
 		"--parallel=1",
 	}, args...)
 	s.windtunnel(append(flags, "--", ".")...).measure(0)
+}
+
+// racesOnSQLite measures the search of a correct service in Python, whose one step updates one of n rows.
+func racesOnSQLite(s *sample) {
+	need.CC(s)
+	need.Program(s, "python3")
+	source, err := os.ReadFile("testdata/service/service.py")
+	require.NoError(s, err)
+	s.writeText("service.py", string(source))
+	s.writeText("journey.yaml", "name: growth\ntarget: http://localhost:8080\nworkflows:\n"+
+		"- {name: all, steps: [{name: s0, http: {method: POST, url: /}}]}\n")
+	s.windtunnel("races", "journey.yaml", "--with=sqlite:app.db", fmt.Sprint("--setup=python3 service.py ", s.n),
+		"--seed=1", "--seeds=1", "--for=10m", "--parallel=1", "--", "python3", "service.py").measure(0)
 }

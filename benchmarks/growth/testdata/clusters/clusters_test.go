@@ -134,3 +134,14 @@ func TestMethods(t *testing.T) {
 	}
 	ops.Check(t, func() *atomic.Int64 { return new(atomic.Int64) }, methods...)
 }
+
+const schema = "CREATE TABLE a (id int PRIMARY KEY)"
+
+func insertRows(query func(sql string) [][]string) {
+	for i := range *size {
+		query(fmt.Sprintf("INSERT INTO a VALUES (%d)", i))
+	}
+}
+
+func TestPostgres(t *testing.T) { insertRows(cluster.New(t).Postgres("db", cluster.SQL(schema)).Query) }
+func TestMySQL(t *testing.T)    { insertRows(cluster.New(t).MySQL("db", cluster.SQL(schema)).Query) }

@@ -3,13 +3,18 @@ package library
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/health"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/rpc/rpcgrpc"
+	"github.com/windtunnel/windtunnel/core/rpc/rpchttp"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -84,6 +89,37 @@ func TestPendingCalls(t *testing.T) {
 			inTasks(env, func() { _, _ = wait.Call(env.Context(), node, "a:1", time.Second) })
 		})
 	})
+}
+
+// callServer has a client call a server size times.
+func callServer(t *testing.T, register func(*rpc.Node), call func(ctx context.Context, client *rpc.Node) error) {
+	simulate(t, func(r *check.Run, w *sim.World) {
+		w.AddNode("a", func(env core.Env) { must(rpc.Start(env, "a:1", rpc.Config{}, register)) })
+		w.Workload(w.AddNode("b", nil), "call", func(env core.Env) {
+			client := serve(env, "b:1")
+			sleep(env, time.Second)
+			for range *size {
+				require.NoError(r, call(env.Context(), client))
+			}
+		})
+	})
+}
+
+func TestHTTPRequests(t *testing.T) {
+	callServer(t, func(n *rpc.Node) { rpchttp.Serve(n, http.NotFoundHandler()) },
+		func(ctx context.Context, client *rpc.Node) error {
+			request := must(http.NewRequestWithContext(ctx, http.MethodGet, "http://a:1/", nil))
+			return must(rpchttp.Transport{Node: client}.RoundTrip(request)).Body.Close()
+		})
+}
+
+func TestGRPCCalls(t *testing.T) {
+	callServer(t, func(n *rpc.Node) { healthpb.RegisterHealthServer(rpcgrpc.Server{Node: n}, health.NewServer()) },
+		func(ctx context.Context, client *rpc.Node) error {
+			service := healthpb.NewHealthClient(rpcgrpc.Conn{Node: client, To: "a:1"})
+			_, err := service.Check(ctx, &healthpb.HealthCheckRequest{})
+			return err
+		})
 }
 
 func realNode(t *testing.T, name string) *rpc.Node {
