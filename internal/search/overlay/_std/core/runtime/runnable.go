@@ -67,7 +67,8 @@ func (q *seededQueue) push(gp *g) {
 func (q *seededQueue) remove(slot int32) *g {
 	gp := q.at(slot)
 	q.set(slot, nil)
-	if q.size--; q.size == 0 {
+	q.size--
+	if q.size == 0 {
 		q.used = 0
 	}
 	return gp
