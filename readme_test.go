@@ -22,7 +22,7 @@ func TestReadmeIsShort(t *testing.T) {
 	require.LessOrEqual(t, len(strings.Fields(readme(t))), 800, "words: move details to docs")
 }
 
-// The tests of internal/dev/e2e/manual run the example of a failure.
+// The README also shows a failing test. The tests of internal/dev/e2e/manual run that example.
 func TestTheDemoOfTheReadmeFindsItsRace(t *testing.T) {
 	need.Compiler(t)
 	const command = "go run ./cmd/demo"

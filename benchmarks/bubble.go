@@ -16,13 +16,13 @@ func bubble(t *testing.T, tasks int) contestant {
 		program := func(*testing.T) {
 			for i := range tasks {
 				go func() {
-					sleeps := naps(i)
+					sleeps := naps(i) // pseudo-random durations
 					for range each {
 						time.Sleep(sleeps.next())
 					}
 				}()
 			}
-			// The bubble's clock would stop when this goroutine ended.
+			// Wait for all sleepers: the bubble's clock stops when this goroutine ends.
 			time.Sleep(time.Duration(each+1) * time.Millisecond)
 		}
 		began := time.Now()

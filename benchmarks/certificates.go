@@ -53,8 +53,8 @@ func measureCertificates(s settings) ([]figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	var pairs [2]*pair
-	var floods [2]*flood
+	var pairs [2]*pair   // two nodes that call each other: plain, and with certificates
+	var floods [2]*flood // a gate with a fake manager that floods it with statistics: likewise
 	for i, c := range []*cluster{nil, secured} {
 		if pairs[i], err = newPair(c); err != nil {
 			return nil, err

@@ -15,11 +15,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// The cluster of section "Cluster in simulation": one gate, three datacenters with three workers each, one
-// client, default constants, one steady job, all invariants on.
+// The job of the benchmark "Cluster in simulation" (measureCluster). It runs on one gate and three datacenters with
+// three workers each, with one client, default settings and all invariants.
 const (
-	clusterFor  = time.Minute
-	clusterRate = 90 // requests a second over all nine workers
+	clusterFor  = time.Minute // how long the job lasts
+	clusterRate = 90          // requests a second over all nine workers
 )
 
 // steady is a job that sends at a constant rate from three datacenters.
@@ -105,7 +105,7 @@ func measureCluster(s settings) ([]figure, error) {
 	}, nil
 }
 
-// clusterRun runs a job and keeps the averages of its runs.
+// clusterRun runs a job, and keeps the average virtual time, steps and trace events of its runs.
 type clusterRun struct {
 	job           steady
 	seed          uint64
@@ -113,6 +113,7 @@ type clusterRun struct {
 	steps, events uint64
 }
 
+// play runs the job under the next n seeds, and returns how long that took.
 func (c *clusterRun) play(n int) (time.Duration, error) {
 	c.virtual, c.steps, c.events = 0, 0, 0
 	began := time.Now()

@@ -9,18 +9,19 @@ import (
 )
 
 // This benchmark measures the cost of a virtual second as a cluster grows, with the same request rate for each worker
-// and all invariants on. The gate has no stalls. With the default stalls, which delay every hundredth wait by 10 ms or
-// more, a job's task could not keep up with the 3,600 reports a second of 900 workers, and the benchmark would measure
-// resent reports.
+// and all invariants on. The simulator injects no stalls into the gate. With the default stalls, which delay every
+// hundredth wait by 10 ms or more, a job's task could not keep up with the 3,600 reports a second of 900 workers, and
+// the benchmark would measure resent reports.
 const (
-	growthRate  = clusterRate / 9 // requests a second of one worker
-	growthFrom  = 3 * time.Second // by then all workers have registered and are running
-	growthFor   = 10 * time.Second
-	growthLasts = growthFrom + growthFor + 2*time.Second
+	growthRate  = clusterRate / 9                        // requests a second of one worker
+	growthFrom  = 3 * time.Second                        // when measuring begins; all workers run by then
+	growthFor   = 10 * time.Second                       // the length of the measurement
+	growthLasts = growthFrom + growthFor + 2*time.Second // the length of the job
 )
 
-// grown is a cluster with a given number of workers. It counts the simulator's steps in the measured virtual seconds.
-type grown struct {
+// sizedCluster is a cluster with a given number of workers. It counts the simulator's steps in the measured virtual
+// seconds.
+type sizedCluster struct {
 	workers int // in all
 	seed    uint64
 	steps   uint64
@@ -28,7 +29,7 @@ type grown struct {
 
 // measureSizes measures the CPU time of a virtual second in clusters of three sizes.
 func measureSizes(s settings) ([]figure, error) {
-	sizes := []*grown{{workers: 9}, {workers: 90}, {workers: 900}}
+	sizes := []*sizedCluster{{workers: 9}, {workers: 90}, {workers: 900}}
 	var contestants []contestant
 	for _, g := range sizes {
 		contestants = append(contestants, contestant{name: fmt.Sprintf("%d workers", g.workers), run: g.play})
@@ -50,7 +51,7 @@ func measureSizes(s settings) ([]figure, error) {
 
 // play runs n Worlds and returns how long their measured seconds took, without the time in which the cluster
 // boots.
-func (g *grown) play(n int) (took time.Duration, err error) {
+func (g *sizedCluster) play(n int) (took time.Duration, err error) {
 	job := steady{workers: g.workers / 3, rate: uint64(g.workers * growthRate), duration: growthLasts}
 	for range n {
 		g.seed++

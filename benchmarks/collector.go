@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	streams = 900
-	bins    = 50 // buckets in each of an entry's three sketches
+	streams = 900 // the statistics streams of the job, one for each shard
+	bins    = 50  // buckets in each of an entry's three quantile sketches
 )
 
 // measureCollector feeds one job's collector with entries of 900 streams, four windows a second, in the order in
@@ -84,6 +84,7 @@ func sketchOf(bins int) (s stats.Sketch) {
 	return s
 }
 
+// feeding returns a benchmark that applies n entries to a collector. They have no sketches if sketched is 0.
 func feeding(sketched int) func(n int) (time.Duration, error) {
 	return func(n int) (time.Duration, error) { return feedCollector(n, sketched) }
 }

@@ -14,13 +14,14 @@ import (
 
 const (
 	distinctClients = 16
-	// Porcupine is stopped after this CPU time, as a multiple of settings.slice. It keeps up to 12.5 kB for each step
-	// of the model, so the number of its steps for each operation is bounded, too.
+	// Porcupine is stopped after porcupineTurns times settings.slice of CPU time. It keeps up to 12.5 kB for each step
+	// of the model, so it is also stopped after porcupineSteps steps for each operation of the history.
 	porcupineTurns = 15
 	porcupineSteps = 2
 )
 
-// measureDistinct judges the histories of a register and of a queue whose written values differ, beside porcupine.
+// measureDistinct compares the cost of our linearizability checker with porcupine's, on histories of a register and of
+// a queue in which all written values are distinct.
 func measureDistinct(s settings) (figures []figure, err error) {
 	length := min(historyLong, int(s.slice/time.Microsecond)) // shorter only if the flag -slice is very small
 	for _, object := range []struct {
@@ -33,6 +34,7 @@ func measureDistinct(s settings) (figures []figure, err error) {
 		if judged != check.Ok {
 			return nil, fmt.Errorf("the history of the %s is %v", object.name, judged)
 		}
+		// unaided converts the history for porcupine, without the hints that our checker uses.
 		limited, left, operations := object.model, porcupineSteps*length, unaided(h)
 		deadline := processorTime() + porcupineTurns*s.slice
 		limited.Step = func(state, input, output any) (bool, any) {
@@ -93,7 +95,7 @@ func playDistinct(operations int, isQueue bool) *check.History {
 	return h
 }
 
-// apply performs an operation on the values of a queue, or on a register that has at most one.
+// apply performs an operation on the values of a queue, or of a register, which has at most one value.
 func apply(values []int, input any) (after []int, output any) {
 	switch in := input.(type) {
 	case model.Write[int]:

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// engineRun is a run of one engine, without a cluster around it.
+// engineRun is a run of one load-generating engine, without a cluster around it.
 type engineRun struct {
 	URL   string // empty: each request ends at once, without a network
 	Rate  uint64 // requests a second
@@ -26,11 +26,12 @@ type engineResult struct {
 	Planned, Sent    uint64
 	Delay50, Delay99 time.Duration // the median and p99 of the generator's delay
 	CPU              time.Duration // CPU time for each request
-	// These fields are set only in a run with users. Memory is the increase of bytes in use from before the run to just
-	// before its end. Growth is the increase of the live heap, in bytes, over the last three quarters of the run.
+	// These fields are set only in a run with users, which is sampled after 1/4 and after 7/8 of its time. Memory is
+	// the increase of bytes in use from before the run to the second sample. Growth is the increase of the live heap,
+	// in bytes, between the two samples.
 	Memory             uint64
 	Growth             int64
-	AfterQuarter, Last uint64 // requests sent after a quarter of the time, and at the end
+	AfterQuarter, Last uint64 // requests sent by the first sample, and by the second
 }
 
 // clock is the part of a core.Env that engines use.

@@ -12,13 +12,13 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// exchange makes request-reply calls of many callers over one stream.
+// exchange multiplexes the request-reply calls of many callers over one gRPC stream.
 type exchange struct {
 	stream grpc.ClientStream
-	wrap   func([]byte) any
-	free   chan uint64 // caller numbers that no call uses
-	boxes  [callers]chan []byte
-	send   sync.Mutex // a stream allows one sender at a time
+	wrap   func([]byte) any     // converts a body to the stream's message type
+	free   chan uint64          // caller numbers that no call uses
+	boxes  [callers]chan []byte // the response for each caller number
+	send   sync.Mutex           // a stream allows one sender at a time
 }
 
 func newExchange(stream grpc.ClientStream, wrap func([]byte) any,

@@ -8,7 +8,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	runAsChild()
+	runAsChild() // a benchmark may have started this binary as its helper process
 	os.Exit(m.Run())
 }
 
@@ -23,7 +23,7 @@ func TestNumbersHaveThreeSignificantDigits(t *testing.T) {
 }
 
 func TestRatiosCompareMeasurementsOfTheSameRound(t *testing.T) {
-	ours, rival := result{10, 1000, 12}, result{5, 500, 6} // the machine was slow in the second turn
+	ours, rival := result{10, 1000, 12}, result{5, 500, 6} // the machine was slow in the second round
 	if got := ours.over(rival); got != 2 {
 		t.Errorf("ratio %v, must be 2", got)
 	}

@@ -18,7 +18,7 @@ import (
 
 const (
 	relayWorkers = 9
-	relayShards  = 90 // shards of all workers; each relay message has one entry for each shard
+	relayShards  = 90 // shards of all workers; a relay, a manager's message to the gate, has one entry for each shard
 	relaysOut    = 8  // maximum number of unacknowledged relays; a gate without a ledger acknowledges at once
 )
 
@@ -56,7 +56,8 @@ type flood struct {
 	stops   []func()
 }
 
-// newFlood starts a gate for each ledger; the first gate leads. A nil ledger gives a gate without one.
+// newFlood starts a gate for each ledger; the first gate leads. A nil ledger gives a gate without a ledger. sketched is
+// the number of buckets in the quantile sketches of each entry, or 0 for no sketches.
 func newFlood(sketched, most int, ledgers ...ledger.Ledger) (*flood, error) {
 	f := &flood{most: most}
 	if err := f.start(sketched, ledgers); err != nil {
@@ -158,7 +159,8 @@ func floodedJob() protocol.JobSpec {
 	}
 }
 
-// pour sends relays until n more entries, rounded up to whole relays, are durable at the gate.
+// pour sends relays until n more entries, rounded up to whole relays, are durable at the gate. It returns the time that
+// this has taken, scaled to n entries.
 func (f *flood) pour(n int) (time.Duration, error) {
 	m := f.manager
 	whole := (n + relayShards - 1) / relayShards

@@ -17,18 +17,18 @@ import (
 )
 
 const (
-	commandRate = 5000 // requests a second, for the commands that have a rate
-	connections = 64   // for the commands that send as fast as they can
-	engineRate  = 100_000
-	memoryUsers = 2000
-	stalledRate = 8000
-	maxTurns    = 3 // a turn is one measurement of a generator; turns are long, so a few are enough
+	commandRate = 5000    // requests a second, for the commands that have a rate
+	connections = 64      // for the commands that send as fast as they can
+	engineRate  = 100_000 // requests a second, for the load engine without a network
+	memoryUsers = 2000    // the users whose memory is measured
+	stalledRate = 8000    // requests a second while the target stalls
+	maxTurns    = 3       // a turn is one measurement of a generator; turns are long, so a few are enough
 )
 
 // usage is what a command has used.
 type usage struct {
-	processor time.Duration
-	memory    float64 // the peak resident memory, in MB
+	processor time.Duration // CPU time
+	memory    float64       // the peak resident memory, in MB
 	output    string
 }
 
@@ -128,13 +128,13 @@ workflows:
 
 // costs has the CPU time per request of each generator, with one value for each turn.
 type costs struct {
-	rated, vegeta result // at a rate
+	rated, vegeta result // at a fixed rate; in each pair, windtunnel comes first and the competing tool second
 	fastest, wrk  result // as fast as possible, like the fields below
 	http2, h2load result
-	steps         result
+	steps         result // windtunnel with stepsJob
 }
 
-// compare measures the generators in alternating turns.
+// compare measures the generators in alternating turns. slice is the duration of a turn.
 func (g generators) compare(rounds int, slice time.Duration) (c costs, err error) {
 	users, seconds := strconv.Itoa(connections), strconv.Itoa(max(1, int(slice.Seconds())))
 	for range rounds {

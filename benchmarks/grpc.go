@@ -18,9 +18,9 @@ import (
 type grpcPair struct {
 	server  *grpc.Server
 	direct  *grpcClient
-	metered *grpcClient
-	meter   *meter
-	credits chan struct{}
+	metered *grpcClient   // connects through meter
+	meter   *meter        // a proxy that counts bytes
+	credits chan struct{} // gets a value for each batch of one-way messages that has arrived
 }
 
 const bufferSize = 64 << 10
@@ -90,6 +90,7 @@ func (p *grpcPair) unaryCalls(n int) (time.Duration, error) {
 	})
 }
 
+// oneWay sends messages that get no response, in batches.
 func (p *grpcPair) oneWay(n int) (time.Duration, error) {
 	return inBatches(n, p.credits, func(body []byte) error {
 		return p.direct.oneWay.SendMsg(wrapperspb.Bytes(body))
@@ -125,6 +126,7 @@ func echoBytes(_ any, stream grpc.ServerStream) error {
 	}
 }
 
+// swallow discards one-way messages, and grants the sender a credit after each batch.
 func (p *grpcPair) swallow(_ any, stream grpc.ServerStream) error {
 	for n := 1; ; n++ {
 		if err := stream.RecvMsg(&wrapperspb.BytesValue{}); err != nil {
@@ -136,6 +138,7 @@ func (p *grpcPair) swallow(_ any, stream grpc.ServerStream) error {
 	}
 }
 
+// ended returns nil for the normal end of a stream, and otherwise err.
 func ended(err error) error {
 	if errors.Is(err, io.EOF) {
 		return nil

@@ -6,11 +6,12 @@ import (
 	"time"
 )
 
-// entry has the size and the order of the scheduler's timers.
+// entry is an element of the heaps that this file compares. It has the same size and ordering as a timer of the
+// simulator's scheduler.
 type entry struct {
-	due   time.Duration
+	due   time.Duration // breaks ties
 	order uint64
-	gen   uint32
+	gen   uint32 // with owner, only there for the size
 	owner *int
 }
 

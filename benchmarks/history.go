@@ -18,8 +18,8 @@ import (
 const (
 	historyClients = 20
 	historyKeys    = 10
-	historyLong    = 100_000
-	historyTurns   = 50 // the time limit for checking a history, as a multiple of settings.slice
+	historyLong    = 100_000 // the number of operations of the longest history
+	historyTurns   = 50      // the time limit for checking a history, as a multiple of the flag -slice
 )
 
 // measureHistory times the linearizability check of a long history that records when each operation took effect, as a

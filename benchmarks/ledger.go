@@ -18,11 +18,12 @@ import (
 )
 
 const (
-	// A gate with a ledger acknowledges entries only after a commit, so more relays must be in flight. The gate drops
-	// waiting entries beyond 65,536, and the fake manager would not resend them.
+	// storedRelaysOut is how many relays (messages with entries from the manager) may be in flight. A gate with a
+	// ledger acknowledges entries only after a commit, so it needs many. But the gate drops waiting entries beyond
+	// 65,536, and the fake manager would not resend them.
 	storedRelaysOut = 700
-	leastStored     = 1000 * relayShards
-	submitters      = 64
+	leastStored     = 1000 * relayShards // the minimum number of entries in one measurement
+	submitters      = 64                 // concurrent submissions
 )
 
 // ledgerFlood is a gate under a flood of reports, with one kind of ledger.

@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// mergeLibrary does the work of mergeSketches with sketches-go, which maps values to buckets as our sketches do. It
-// merges three sketches for each entry, from the same number of streams, into three windows.
+// mergeLibrary is the benchmark mergeSketches (collector.go) with DataDog's sketches-go in place of package stats. Both
+// map values to buckets in the same way. It merges n entries, each with three sketches, into three windows, and returns
+// how long that took.
 func mergeLibrary(n int) (time.Duration, error) {
 	m, err := mapping.NewCubicallyInterpolatedMapping(stats.RelativeError)
 	if err != nil {
@@ -43,7 +44,7 @@ func mergeLibrary(n int) (time.Duration, error) {
 	return time.Since(began), nil
 }
 
-// librarySketch returns a sketch with one value in each of as many buckets as in sketchOf.
+// librarySketch is sketchOf for sketches-go: it returns a sketch with one value in each of bins neighbouring buckets.
 func librarySketch(m mapping.IndexMapping) (*ddsketch.DDSketch, error) {
 	s := ddsketch.NewDDSketch(m, store.NewCollapsingLowestDenseStore(stats.MaxBins),
 		store.NewCollapsingLowestDenseStore(stats.MaxBins))

@@ -6,7 +6,7 @@
 //
 // A figure is a ratio wherever there is an alternative. Both sides run in this process, on this machine, in
 // alternating turns of a slice of time each, and the ratio is the median of the turns' ratios. Whatever slows the
-// machine for a moment then slows both sides, and whatever slows only one affects one turn of many.
+// machine for a moment then slows both sides, and whatever slows only one side affects one turn of many.
 //
 // It is a module of its own, so that windtunnel does not depend on the alternatives.
 package main
@@ -24,7 +24,8 @@ import (
 	"github.com/windtunnel/windtunnel/benchmarks/machine"
 )
 
-// settings says how many turns to measure, and how long each takes.
+// settings says how many turns to measure, and how long each takes. In a turn, one contestant runs: windtunnel or an
+// alternative.
 type settings struct {
 	rounds int           // turns of each contestant; at least 1
 	slice  time.Duration // approximate length of one turn
@@ -54,7 +55,7 @@ func sections() []section {
 }
 
 func main() {
-	runAsChild()
+	runAsChild() // Some measurements run this program again as a child process.
 	testing.Init()
 	s := settings{}
 	flag.IntVar(&s.rounds, "rounds", 7, "turns for each contestant")

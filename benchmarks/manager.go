@@ -13,18 +13,19 @@ import (
 
 const datacenter = "east"
 
-// fakeManager acts as a manager towards a gate: it accepts every dispatch, and relays generated entries.
+// fakeManager acts as a manager towards a gate: it accepts every dispatch, and sends generated entries. A relay is one
+// message with the next entry of every stream.
 type fakeManager struct {
 	node    *rpc.Node
 	gate    core.Address
 	opened  chan string   // the job whose attempts the gate opened
-	durable chan struct{} // one for each relay whose entries are all durable
+	durable chan struct{} // gets a value for each relay whose entries are all durable
 
 	windows  stats.Config
 	reports  []protocol.Report
-	relays   uint64 // the number of relays sent so far
-	reported uint64 // entries marked durable; used by the receiving task only
-	through  map[stats.Stream]uint64
+	relays   uint64                  // the number of relays sent so far
+	reported uint64                  // durable entries short of a whole relay; only the receiving task uses it
+	through  map[stats.Stream]uint64 // the number of the last durable entry of each stream
 }
 
 // newFakeManager registers as soon as the gate leads. most is the maximum number of relays that the gate has not yet
@@ -70,6 +71,7 @@ func (m *fakeManager) sendHeartbeats(env core.Env) {
 
 func workerOf(shard int) string { return fmt.Sprintf("worker-%d", shard%relayWorkers) }
 
+// split handles a dispatch: it divides the workflow's plan into equal shards.
 func (m *fakeManager) split(_ context.Context, _ core.Address,
 	in *protocol.Dispatch) (*protocol.Split, error) {
 	weights := make([]uint32, relayShards)
@@ -97,7 +99,8 @@ func (m *fakeManager) open(_ context.Context, _ core.Address, in *protocol.Open)
 	return &protocol.Taken{}, nil
 }
 
-// prepare makes the first entry of every stream, in one report for each worker.
+// prepare makes the first entry of every stream, in one report for each worker. If sketched is 0, the entries' sketches
+// (histograms of latencies) are empty.
 func (m *fakeManager) prepare(job string, sketched int) {
 	m.reports = make([]protocol.Report, relayWorkers)
 	for i := range relayShards {

@@ -41,7 +41,7 @@ func (m *meter) route(to core.Address) core.Address {
 	return to
 }
 
-// perCall returns the bytes of one call, without those for setting up a connection.
+// perCall returns the bytes of one RPC, not counting the setup of the connection. call makes n RPCs.
 func (m *meter) perCall(call func(n int) (time.Duration, error)) (float64, error) {
 	const calls = 20_000
 	m.counting.Store(true)

@@ -11,8 +11,8 @@ import (
 )
 
 // measureScheduler runs tasks that repeatedly sleep for 1 to 1,000 µs. An operation is one sleep: a timer, two choices
-// of the simulator (the task's rank and its stall), a hashed event, and a switch to another task. For comparison, it
-// measures plain heaps that do only the timers' pushes and pops.
+// of the simulator (the task's order among the ready tasks, and its delay), a hashed event, and a switch to another
+// task. For comparison, it measures testing/synctest, and plain heaps that do only the timers' pushes and pops.
 func measureScheduler(s settings) ([]figure, error) {
 	results, err := takeTurns(s, contestant{name: "coroutine", run: switches})
 	if err != nil {

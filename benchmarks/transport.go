@@ -18,9 +18,9 @@ const (
 	bodySize = 100
 )
 
-// measureTransport measures two workloads over loopback TCP, with both ends in this process. In the first, 64 callers
-// each wait for the response to their 100 bytes before their next call. In the second, one sender sends one-way
-// messages, limited only by flow control.
+// measureTransport compares package transport ("ours") with grpc-go ("theirs"). It measures two workloads over loopback
+// TCP, with both ends in this process. In the first, 64 callers each wait for the response to their 100 bytes before
+// their next call. In the second, one sender sends one-way messages, limited only by flow control.
 func measureTransport(s settings) ([]figure, error) {
 	ours, err := newPair(nil)
 	if err != nil {
@@ -98,7 +98,7 @@ type blob struct{ Bytes []byte }
 
 func (m *blob) Fields(c *wire.Coder) { c.Bytes(1, &m.Bytes) }
 
-// pair is two of our nodes: a calls b, directly or, while bytes are counted, through a meter.
+// pair is two of our nodes: a calls b, directly or through a meter, a proxy that counts the bytes on the wire.
 type pair struct {
 	a, b    *rpc.Node
 	to      core.Address
@@ -115,6 +115,7 @@ const (
 	batches = 8
 )
 
+// newPair starts the two nodes. c issues their TLS certificates; if it is nil, they use plain TCP.
 func newPair(c *cluster) (*pair, error) {
 	p := &pair{credits: make(chan struct{}, batches)}
 	var err error

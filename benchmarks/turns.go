@@ -7,14 +7,15 @@ import (
 	"time"
 )
 
-// contestant does n operations and returns how long they took, without its preparation.
+// contestant is one of the implementations that a benchmark compares. Its run function does n operations and returns
+// how long they took, not counting setup.
 type contestant struct {
 	name  string
 	run   func(n int) (time.Duration, error)
 	least int // minimum number of operations for a meaningful time; 0 means 1
 }
 
-// result has the nanoseconds per operation of each turn, in order.
+// result has a contestant's nanoseconds per operation in each turn, in order. A turn is one timed call of its run.
 type result []float64
 
 // median returns the median of all turns.
@@ -23,7 +24,7 @@ func (r result) median() float64 {
 	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }
 
-// over returns the median of the ratios of turns with the same index, which ran one after the other.
+// over returns how many times as long r takes as rival: the median of the ratios of their turns in the same round.
 func (r result) over(rival result) float64 {
 	ratios := make(result, len(r))
 	for i := range r {
@@ -59,7 +60,7 @@ func takeTurns(s settings, contestants ...contestant) ([]result, error) {
 	return results, nil
 }
 
-// fill returns how many operations take about as long as slice.
+// fill returns how many of a contestant's operations fill the time slice.
 func fill(c contestant, slice time.Duration) (int, error) {
 	for n := max(1, c.least); n < 1<<40; {
 		took, err := c.run(n)

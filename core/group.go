@@ -15,7 +15,7 @@ type Group struct {
 	done   Signal
 
 	mu      leaf.Guard
-	ended   leaf.Edge
+	ended   leaf.Edge // tells the race detector that the tasks' ends happen before Wait returns
 	running int
 	err     error
 }

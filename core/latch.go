@@ -13,9 +13,9 @@ type Latch struct {
 	env Env
 
 	mu      leaf.Guard
-	opened  leaf.Edge
+	opened  leaf.Edge // for the race detector: Open happens before a task sees the latch open
 	open    bool
-	signals []Signal
+	signals []Signal // one for each waiting task
 }
 
 // NewLatch returns a closed latch.

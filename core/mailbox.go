@@ -29,7 +29,8 @@ func NewMailbox[T any](signal Signal, bound int) *Mailbox[T] {
 
 // Put adds an item, or returns false and counts it as refused when the mailbox is full.
 func (m *Mailbox[T]) Put(item T) bool {
-	simulated, is := m.signal.(interface{ Refuses() bool }) // see sim.SiteFaults
+	// Only the simulator's signal has Refuses, by which it fakes a full mailbox; see sim.SiteFaults.
+	simulated, is := m.signal.(interface{ Refuses() bool })
 	isRefused := is && simulated.Refuses()
 	m.mu.Lock()
 	if m.count == m.bound || isRefused {

@@ -93,7 +93,7 @@ func TestTakeReceivesWhatManyTasksPut(t *testing.T) {
 	require.Zero(t, m.Len())
 }
 
-func TestTakeEndsWithItsContextButAnItemWins(t *testing.T) {
+func TestTakeWithAnEndedContextFailsOnlyIfEmpty(t *testing.T) {
 	env := newEnv(t)
 	m := core.NewMailbox[string](env.NewSignal(), 4)
 	ctx, cancel := env.WithCancel(context.Background())

@@ -15,8 +15,8 @@ type Rules interface {
 	Assert(holds bool, name string)
 	// AfterStep registers check to be called after each step of any task of the node.
 	AfterStep(check func())
-	// BeforeSleep registers check to be called whenever the loop (see NewRules) begins to sleep. It is for state that
-	// only the loop changes.
+	// BeforeSleep registers check to be called whenever the loop begins to sleep. The loop is the task that sleeps on
+	// the Signal given to NewRules. BeforeSleep is for state that only the loop changes.
 	BeforeSleep(check func())
 	// Owe incurs an obligation. It is checked after each step of the node, until it is done.
 	Owe(Obligation)
@@ -29,7 +29,7 @@ type Rules interface {
 	// the clock then.
 	WakesBy(Instant) bool
 	// AllowSpuriousWakeUps declares that the loop checks everything again, whatever has woken it, and postpones nothing
-	// without a timer. See sim.Config.SpuriousWakeUps.
+	// without a timer. The simulator may then wake it without a reason. See sim.Config.SpuriousWakeUps.
 	AllowSpuriousWakeUps()
 }
 
@@ -38,8 +38,8 @@ type Rules interface {
 type Obligation struct {
 	Name    string      // identifies the failure, so it must be constant: "the backup gets every write"
 	Subject string      // for the report, such as a key; it may be empty
-	Done    func() bool // reports that it was met, or is no longer needed
-	Served  func() bool // usually by Rules.Runs or Rules.WakesBy; nil if only the loop can serve it
+	Done    func() bool // reports whether the obligation was met, or is no longer needed
+	Served  func() bool // reports whether a task or timer serves it; nil if only the loop can
 }
 
 // NewRules returns rules that apply until ctx ends, or nil if env checks none. Their loop is the task that sleeps on

@@ -19,8 +19,8 @@ import (
 // defaultRedirects is how many redirects User.HTTP follows unless the workflow sets a limit. It matches net/http.
 const defaultRedirects = 9
 
-// settings are the keys under http and checks of a workflow, with the values of an iteration. They apply to User.HTTP.
-// Package jobfile warns of the keys that do not.
+// settings holds what a workflow of a job file sets under the keys "http" and "checks", with the placeholders filled in
+// for one iteration. The settings apply to User.HTTP. Package jobfile warns of the keys that have no effect there.
 type settings struct {
 	load.Target
 	origin string // the origin of the target; only requests to it get the workflow's headers
@@ -40,8 +40,8 @@ func newSettings(t load.Target) settings {
 	return s
 }
 
-// of returns the settings with the values of a user's iteration. In a workflow without a data file or values of its
-// own, the gate has replaced all placeholders.
+// of returns the settings with their placeholders replaced by the values of a user's iteration. In a workflow without a
+// data file or values of its own, the gate has already replaced all placeholders.
 func (s settings) of(user *User) settings {
 	if s.Iteration == nil || len(s.Headers)+len(s.Checks) == 0 {
 		return s
@@ -68,8 +68,9 @@ func (s settings) of(user *User) settings {
 
 var errHeader = errors.New("a header has a character that HTTP does not allow")
 
-// target returns a function's request as a job file would describe it, and closes its body. It follows no redirects:
-// http.Client does, so that a function can have its own rules for them.
+// target converts a request that the user's Go function sends to a load.Target, as a job file would describe it, and
+// closes the request's body. The Target follows no redirects: http.Client follows them, so that the function can have
+// its own rules for them.
 func (s *settings) target(r *http.Request) (t load.Target, err error) {
 	t = s.Target
 	shown := *r.URL
@@ -82,7 +83,7 @@ func (s *settings) target(r *http.Request) (t load.Target, err error) {
 			return t, err
 		}
 	}
-	if len(t.Body) > load.MaxBody { // saves another copy
+	if len(t.Body) > load.MaxBody { // a large body is passed as an upload, which saves another copy
 		t.Body, t.Uploads = nil, []load.Upload{{Content: t.Body}}
 	}
 	if slices.ContainsFunc(t.Headers, func(h load.Header) bool {

@@ -1,6 +1,7 @@
 // Package load runs load tests that are written in Go. A workload is a Function: what one user does in one iteration,
 // with any library. Windtunnel decides when users arrive, runs the function on all workers, and counts its iterations
-// and steps like those of the built-in engines: exactly, through failures, with response times from the planned start.
+// and steps as it does for the built-in engines: exactly, even if nodes fail, and with response times that are
+// measured from the planned start.
 //
 //	func main() {
 //		load.Main(map[string]load.Function{"checkout": checkout})
@@ -12,7 +13,7 @@
 // docs/load/jobs.md is the manual.
 //
 // An iteration has failed if one of its requests or steps has, or if it returns an error, which is counted under its
-// text. One that ends with a timeout is unknown. A panic fails its iteration only.
+// text. If it ends with a timeout, its outcome is unknown. A panic fails its iteration only.
 //
 //simvet:outside it runs functions of users on the machine's clock
 package load

@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/sockets"
 )
 
-// Causes that this package sets itself.
+// These are the causes, the texts under which results are counted, that this package sets itself.
 const (
 	causeCompleted   = "completed"
 	causePanic       = "the function panicked"
@@ -74,7 +74,7 @@ type runner struct {
 	to       load.RequestRecorder
 	rows     datafile.Rows // nil without a data file
 	sessions []session     // one for each user, if the plan has a fixed number of users
-	usual    pace
+	usual    pace          // the mean duration of successful iterations, to which failed iterations are padded
 }
 
 // newRunner returns a runner, whose client must be closed. Functions are written by whoever runs the worker, so they
@@ -133,7 +133,7 @@ func (r *runner) iterate(arrival arrivals.Arrival) error {
 	return err
 }
 
-// cells is a row as a load.ValueSource, so that results hide its credentials.
+// cells adapts a row of the data file to load.ValueSource, so that results hide the credentials in the row.
 type cells rows.Row
 
 // EachValue implements load.ValueSource.
@@ -181,7 +181,7 @@ func (r *runner) call(ctx context.Context, user *User) error {
 	return <-ended
 }
 
-// judge records how a function or a step ended.
+// judge sets the outcome and the cause of a sample from how a function or a step ended.
 func judge(ctx context.Context, err error, sample *load.Sample) {
 	var refused *url.Error
 	var system syscall.Errno

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// join gets the worker's certificate before ctx ends, and renews it until renewing ends. Without a token it returns
-// nil.
+// join gets the worker's certificate with the token in Worker.Join. ctx bounds the wait for it. The certificate is then
+// renewed in the background until renewing ends. Without a token, join returns nil.
 func (w Worker) join(ctx, renewing context.Context, log *slog.Logger) (*transport.TLS, error) {
 	if w.Join == "" {
 		return nil, nil

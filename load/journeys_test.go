@@ -24,13 +24,13 @@ import (
 
 // orders is a target whose tokens expire, and whose orders take some polls. It logs what it has seen.
 type orders struct {
-	tokenUses, readyAt int  // 0: a token is never accepted, an order is never ready
+	tokenUses, readyAt int  // requests that a token is valid for; the poll that finds an order ready, 0: none
 	isBroken           bool // a poll gets status 500
 
 	mu                        sync.Mutex
-	uses, polls               map[string]int // by token, and by order
-	connections, names, picks map[string]bool
-	received, early, ready    uint64 // early are the polls of orders that have not become ready
+	uses, polls               map[string]int  // by token, and by order
+	connections, names, picks map[string]bool // the sets of client addresses, login names and picked values seen
+	received, early, ready    uint64          // early counts the polls of orders that have not become ready
 }
 
 func (o *orders) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -111,6 +111,7 @@ func TestUsersWithLogicAreCountedAsTheTargetSawThem(t *testing.T) {
 	})
 }
 
+// Two values that are picked at random from the same list in one response are the same element.
 func TestAPickedValueIsAnyElementOfItsList(t *testing.T) {
 	var picked sync.Map
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -127,6 +128,7 @@ func TestAPickedValueIsAnyElementOfItsList(t *testing.T) {
 	require.ElementsMatch(t, []any{"", "aa", "bb", "cc"}, all)
 }
 
+// A user that runs a Go function keeps its connection and its row of the data file in all iterations.
 func TestUsersOfAFunctionKeepTheirConnectionsAndRows(t *testing.T) {
 	var rows sync.Map // by connection
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -9,18 +9,18 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// limit is the context of a function. It applies the workflow's timeout to code that may be making a request in a
-// protocol other than HTTP. The timeout starts for the function, and again for each step, and stops when that function
-// or step uses User.HTTP or begins a step. Requests of User.HTTP have a timeout of their own, and the time between
-// requests and steps is think time.
+// limit is the context that a user's workflow function receives. It applies the workflow's timeout to code that may be
+// making a request in a protocol other than HTTP. The timeout starts for the function, and again for each step, and
+// stops when that function or step uses User.HTTP or begins a step. Requests of User.HTTP have a timeout of their own,
+// and the time between requests and steps is think time.
 //
-// The timeout begins only when the function first consults the context. Until then it could end no call, and would only
-// fail the request that follows a time.Sleep. It then applies to all later steps, because they may wait on a channel or
-// a derived context that the function has kept.
+// The timeout begins only when the function first consults the context, by calling Done, Err, Deadline or AfterFunc.
+// Until then it could end no call, and would only fail the request that follows a time.Sleep. It then applies to all
+// later steps, because they may wait on a channel or a derived context that the function has kept.
 //
 // An ordinary context with a deadline cannot do this, because its deadline is fixed.
 type limit struct {
-	context.Context // the iteration's
+	context.Context // the context of the iteration
 
 	expiring expiring
 	timeout  time.Duration
@@ -51,6 +51,7 @@ func (l *limit) restart() { l.allow(l.timeout) }
 // timeout.
 func (l *limit) suspend() { l.allow(load.MaxPause + l.timeout) }
 
+// allow gives the function the time d, counted from now or from when it first consults the context.
 func (l *limit) allow(d time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -42,6 +42,7 @@ func onVirtualTime(t *testing.T, checks []load.Check, f Function) (counted stats
 	return counted
 }
 
+// think waits for a minute, as a user does between requests.
 func think(ctx context.Context) error { return call(ctx, time.Minute) }
 
 func TestThinkTimeIsNoPartOfARequest(t *testing.T) {
@@ -107,6 +108,7 @@ func inOrder(parts ...Function) Function {
 	}
 }
 
+// asStep returns a function that runs its parts within one User.Step.
 func asStep(parts ...Function) Function {
 	return func(ctx context.Context, user *User) error {
 		return user.Step(ctx, "step", func(ctx context.Context) error { return inOrder(parts...)(ctx, user) })
@@ -122,6 +124,7 @@ func TestOnlyACallThatHangsIsATimeout(t *testing.T) {
 		_, err := fetch(ctx, user, user.URL("/"))
 		return err
 	}
+	// hangOnKept uses, in both steps, a context that was derived before the first step.
 	hangOnKept := func(ctx context.Context, user *User) error {
 		kept, cancel := context.WithCancel(ctx)
 		defer cancel()
@@ -135,7 +138,7 @@ func TestOnlyACallThatHangsIsATimeout(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		function Function
-		ok       uint64
+		ok       uint64 // the number of requests that succeed
 		timeout  string // the cause of the one request that times out
 		slowest  int    // the longest response time in seconds
 	}{

@@ -26,7 +26,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// machine is the part of an Env that the engine needs.
+// machine implements the part of an Env that the engine needs, on the real clock.
 type machine struct {
 	core.Env
 	booted time.Time
@@ -120,7 +120,7 @@ func TestAFunctionRunsOncePerArrivalWithAUserOfItsOwn(t *testing.T) {
 	require.EqualValues(t, 100, got.InRequests().Counts.OK, "each step has one request")
 }
 
-func TestHowAFunctionEndsIsCounted(t *testing.T) {
+func TestErrorsPanicsAndTimeoutsOfAFunctionAreCountedByCause(t *testing.T) {
 	refusing := httptest.NewServer(http.NotFoundHandler())
 	refusing.Close()
 	got := run(t, refusing.URL, time.Second, func(ctx context.Context, user *User) error {
@@ -191,7 +191,7 @@ func TestRequestsAreCountedAsTheServerReceivesThem(t *testing.T) {
 	}
 	for name, of := range map[string]struct {
 		function             Function
-		ok, failed, followed uint64
+		ok, failed, followed uint64 // requests by outcome, and the redirects that were followed
 		cause                string // of the failures
 	}{
 		"two without a step, one redirected": {ok: 100, followed: 50, function: func(_ context.Context, u *User) error {
@@ -216,6 +216,7 @@ func TestRequestsAreCountedAsTheServerReceivesThem(t *testing.T) {
 			}
 			return nil
 		}},
+		// A function that makes no request and no step counts as one request.
 		"nothing that is known": {ok: 50, function: func(context.Context, *User) error { return nil }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -316,7 +317,7 @@ func TestAFunctionCanBeTriedWithoutACluster(t *testing.T) {
 	require.EqualError(t, err, "404 Not Found")
 }
 
-func TestOnlyAWorkerOfARunOnOneMachineMaySendEverywhere(t *testing.T) {
+func TestOnlyAnUnrestrictedWorkerHasNoListOfAllowedTargets(t *testing.T) {
 	allowed, err := Worker{unrestricted: true}.targets()
 	require.NoError(t, err)
 	require.Nil(t, allowed)

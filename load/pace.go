@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// unknownPace is how long a failed iteration lasts as long as no iteration has succeeded.
+// unknownPace is the duration to which a failed iteration is padded until some iteration has succeeded.
 const unknownPace = time.Second
 
 // pace keeps the users of a closed plan (a fixed number of users) from running faster when they fail. A function that

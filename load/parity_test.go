@@ -112,8 +112,9 @@ func misbehave(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// journey returns the steps that get some paths, both for a job file and as a function. Like many users' functions, f
-// does not look at a status, and returns no error of its own.
+// journey returns steps that each GET one of the paths, both as text for a job file and as a function. Like many users'
+// functions, f does not look at a status, and returns no error of its own. With onlyFirstFails, f stops after the first
+// step, as the job file does when that step fails.
 func journey(paths []string, onlyFirstFails bool) (text string, f Function) {
 	for i, path := range paths {
 		text += fmt.Sprintf("{name: s%d, http: {url: %s}},", i, path)
@@ -146,8 +147,8 @@ func TestAFunctionGivesTheSameStatisticsAsAnEquivalentJobFile(t *testing.T) {
 	folder := folderWith(t, "users.csv", "name\nann\nben\ncid\n")
 	const row = "data: {file: users.csv}, http: {headers: {X-User: '${name}'}}, "
 	for _, c := range []struct {
-		target, paths, keys string
-		failure             string // of the last step that is taken, for each user
+		target, paths, keys string // the base URL; the path of each step; further keys of the workflow
+		failure             string // a part of the cause with which each user's last step fails, or "" if it passes
 	}{
 		{plain.URL, "/ /", "", ""},
 		{plain.URL, "/ /error", "", "status 500"},

@@ -23,15 +23,16 @@ type requests struct {
 	to       load.RequestRecorder
 	explains load.ExchangeRecorder // nil if the recorder wants no exchanges
 	values   load.ValueSource      // the row of the iteration; nil without a data file
+	// receives requests with their responses, as examples; nil if the recorder wants none
 	limit    *limit
 	inFlight sync.WaitGroup // requests of User.HTTP, and their streams
-
+	// the iteration's timeout
 	mu       sync.Mutex    // a function may send requests from several goroutines
 	lag      time.Duration // how late the iteration has started; 0 once that was added to its first request
 	open     []*exchange   // not recorded yet
 	scopes   []*scope      // the iteration, and then the steps that it is in
-	recorded int
-	ended    bool // the function has returned: nothing more is sent
+	recorded int           // the number of requests that were recorded
+	ended    bool          // the function has returned: nothing more is sent
 }
 
 // exchange is one request of User.HTTP, with the redirects that it follows.
@@ -39,7 +40,7 @@ type exchange struct {
 	loadhttp.Answer                // zero until the first response or failure
 	response        *http.Response // the latest response; nil while it is awaited, or if there is none
 	isWaiting       bool
-	scopes          []*scope
+	scopes          []*scope // the iteration and the steps that the request belongs to
 }
 
 // scope sums up the requests of a step or an iteration.
@@ -61,9 +62,9 @@ func (s *scope) add(request *load.Sample) {
 
 func newScope() *scope { return &scope{last: load.Sample{Outcome: stats.OK}} }
 
-// start counts a request that is about to be sent, and returns how to send it. If it follows a redirect, it continues
-// that exchange, with what is left of its timeout. The exchange is nil after the end of the iteration; otherwise the
-// caller must call answered, and inFlight.Done.
+// start counts a request that is about to be sent, and returns how to send it. A request that follows a redirect
+// continues the redirect's exchange, with what is left of its timeout. The exchange is nil after the end of the
+// iteration; otherwise the caller must call answered, and inFlight.Done.
 func (r *requests) start(redirect *http.Response, target *load.Target) (*exchange, loadhttp.Call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -133,7 +134,7 @@ func (r *requests) refuse(redirect *http.Response, why error) {
 	}
 }
 
-// fail gives a request a failure. It keeps the status, and so the response time.
+// fail gives a request the outcome and the cause of like. It keeps the status, and so the response time.
 func (e *exchange) fail(like *load.Sample) {
 	e.Outcome, e.Cause, e.Err, e.Exchange = like.Outcome, like.Cause, like.Err, nil
 	e.Explain()
@@ -219,7 +220,7 @@ func (r *requests) conclude(s *scope, sample *load.Sample) {
 	case sum.hasFailed() && sample.Cause != causePanic, sample.Outcome == stats.OK && s.sent > 0:
 		itinerary.EndLike(sample, &sum.last, true)
 	case sum.hasFailed(), sample.Outcome == stats.OK:
-	case sample.Outcome == stats.Interrupted: // The load was stopped while the function was thinking.
+	case sample.Outcome == stats.Interrupted: // The load was stopped while the function was between requests.
 	case latest != nil:
 		latest.fail(sample)
 		sample.Status = latest.Status
@@ -229,8 +230,8 @@ func (r *requests) conclude(s *scope, sample *load.Sample) {
 	itinerary.AddTraffic(sample, &sum.traffic)
 }
 
-// end records the iteration, after the rest of its requests. whole says how the function has ended. giveUp must end the
-// requests that the function has left behind.
+// end records the iteration, after the rest of its requests. whole says how the function has ended. giveUp must cancel
+// the requests that the function has left in flight.
 func (r *requests) end(s *scope, whole load.Sample, giveUp func()) {
 	r.mu.Lock()
 	r.ended = true

@@ -48,7 +48,7 @@ func fetch(ctx context.Context, user *User, url string) (string, error) {
 	return string(body), err
 }
 
-// inStep returns a function with one step that gets some paths, and does not look at the responses.
+// inStep returns a function with one step that sends a GET request to each path, and ignores the responses.
 func inStep(paths ...string) Function {
 	return func(ctx context.Context, user *User) error {
 		return user.Step(ctx, "pay", func(ctx context.Context) (failed error) {

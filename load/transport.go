@@ -24,7 +24,7 @@ type bound struct {
 	iteration context.Context
 	settings  settings
 	client    *loadhttp.Client
-	owner     uint32 // see loadhttp.Call.User
+	owner     uint32 // the number of the user whose own connections are used; see loadhttp.Call.User
 	requests  *requests
 }
 
@@ -42,7 +42,7 @@ func (b *bound) newClient(jar http.CookieJar) *http.Client {
 // RoundTrip implements http.RoundTripper.
 func (b *bound) RoundTrip(r *http.Request) (*http.Response, error) {
 	target, invalid := b.settings.target(r)
-	own := withoutConsulting(r.Context())
+	own := withoutConsulting(r.Context()) // using this context does not start the function's timeout
 	if err := cmp.Or(own.Err(), b.iteration.Err()); err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (b *bound) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// send sends a request, unless it is invalid.
+// send sends a request. If invalid is not nil, or the request cannot be built, it returns a failed sample instead.
 func (b *bound) send(call loadhttp.Call, target load.Target, invalid error) (answer loadhttp.Answer) {
 	if invalid == nil {
 		call.Request, invalid = loadhttp.NewRequest(target)
@@ -134,7 +134,7 @@ type failingReader struct{}
 
 func (failingReader) Read([]byte) (int, error) { return 0, errPartOfBody }
 
-// stream is the body of a response that has no end.
+// stream is the body of a streamed response. It is not read in advance, and its request is in flight until Close.
 type stream struct {
 	io.ReadWriteCloser
 	release func()

@@ -19,12 +19,12 @@ import (
 // the function or a step waits on it for that long before using User.HTTP or beginning another step. Each request of
 // User.HTTP has that timeout, too. User.Pause and the time between requests and steps are not limited by it.
 //
-// With a fixed number of users, an error does not make a user faster. The user then waits until the iteration has
-// lasted as long as the successful iterations on average, or for one second if none has succeeded yet.
+// With a fixed number of users, an iteration that fails quickly does not raise the load. The user then waits until the
+// iteration has lasted as long as the successful iterations on average, or for one second if none has succeeded yet.
 type Function func(ctx context.Context, user *User) error
 
 // User is the user of an iteration. Only the goroutine of the iteration may use it. With a rate, each iteration has a
-// new user. With a fixed number of users, each user keeps its State, cookies, connections and row.
+// new user. With a fixed number of users, each user keeps its State, cookies, connections and row of the data file.
 type User struct {
 	// Iteration is the number of the iteration over all workers, from 0. No other iteration of the workflow has it.
 	Iteration uint64
@@ -56,9 +56,9 @@ func (u *User) Value(column string) string {
 	return value
 }
 
-// Step runs a part of the iteration, and counts it under a name, with response times and causes of its own. It returns
-// what do returns. The step counts as failed if do returns an error, or one of its requests fails, and then so does its
-// iteration. A workflow may have up to 32 names.
+// Step runs a part of the iteration, and counts it under a name, with its own response times and causes of errors. It
+// returns what do returns. The step counts as failed if do returns an error, or one of its requests fails, and then so
+// does its iteration. A workflow may have up to 32 step names.
 func (u *User) Step(ctx context.Context, name string, do func(ctx context.Context) error) error {
 	start, wasExpired, scope := u.requests.env.Now(), u.requests.limit.hasExpired(), u.requests.begin()
 	u.requests.limit.restart()

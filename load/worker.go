@@ -28,7 +28,8 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// Worker is a worker that runs functions, and the requests and steps of job files.
+// Worker is a load test worker that you build into your own program. It runs your Go functions as load, and also the
+// HTTP requests and steps of job files.
 type Worker struct {
 	Name      string              // unique in the cluster
 	Manager   string              // host:port of its manager; with standby managers, all of them, as "A,B"
@@ -147,14 +148,14 @@ func Main(functions map[string]Function) {
 	join := flag.String("join", "", "token of a cluster with certificates, or @FILE; also $WINDTUNNEL_JOIN")
 	child := flag.Bool("child", false, "end when the standard input is closed")
 	flag.Parse()
-	if !*child { // a child belongs to a cluster of one machine, which has no certificates
+	if !*child { // with -child, `windtunnel run` has started this worker in a local cluster without certificates
 		var err error
 		if w.Join, err = certificates.TokenText(cmp.Or(*join, os.Getenv("WINDTUNNEL_JOIN"))); err != nil {
 			fmt.Fprintln(os.Stderr, "-join:", err)
 			os.Exit(2)
 		}
 	}
-	w.unrestricted = *child // as in `windtunnel run` without a program
+	w.unrestricted = *child // as are the built-in workers of a local `windtunnel run`
 	w.Cores = uint32(min(*cores, 1<<16))
 	var queue logqueue.Queue
 	log := queue.Writer(os.Stderr, logqueue.Mark)

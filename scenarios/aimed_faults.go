@@ -30,7 +30,8 @@ func momentOf[F core.Event](name string) moment {
 	}}
 }
 
-// firstMoments are steps in the life of a job.
+// firstMoments returns the moments at which the first fault may begin: steps in the life of a job. A moment that is
+// listed twice is drawn twice as often.
 func firstMoments() []moment {
 	return []moment{
 		momentOf[fact.Applied]("an entry is applied"), momentOf[fact.Applied]("an entry is applied"),
@@ -43,7 +44,8 @@ func firstMoments() []moment {
 	}
 }
 
-// laterMoments also include the steps of the recovery from an earlier fault.
+// laterMoments returns the moments for later faults, which also include the steps of the recovery from an earlier
+// fault.
 func laterMoments() []moment {
 	return append(firstMoments(), momentOf[fact.Restored]("a job is restored"),
 		momentOf[fact.Adopted]("a job is adopted"), momentOf[fact.Leads]("a manager leads"),
@@ -61,13 +63,13 @@ type aimedFault struct {
 type aimer struct {
 	*Stage
 	draw   func(label string) aimedFault
-	number int // index of the next fault
-	total  int
-	next   moment
-	skip   int // how many facts that match a.next are skipped before the fault
-	isDue  bool
+	number int    // index of the next fault
+	total  int    // number of faults in the run
+	next   moment // the moment that triggers the next fault
+	skip   int    // how many facts that match a.next are skipped before the fault
+	isDue  bool   // facts trigger nothing: a fault is about to begin, or none is prepared
 
-	link       sim.Link        // the link of the message that was hit last
+	link       sim.Link        // the link of the last message that a fault has hit; see aimed_messages.go
 	method     string          // the method of that message
 	delayed    time.Duration   // the delay of that message, or 0 if it is lost
 	longDelays []time.Duration // additional, long message delays, after which a worker may count as lost

@@ -13,8 +13,8 @@ import (
 )
 
 // aimAtMessages injects each of the aimer's faults while a message is in transit, and loses or delays that message.
-// Only the first message of each kind since the last fault is a candidate. So a rare kind, such as the request that a
-// new manager adopt running load, is hit as often as a heartbeat. A kind that first appears after a fault is hit more
+// Only the first message of each kind since the last fault is a candidate. So a rare kind, such as the request to a new
+// manager to adopt running load, is hit as often as a heartbeat. A kind that first appears after a fault is hit more
 // often, because it belongs to the recovery.
 func (a *aimer) aimAtMessages() {
 	// seenBy maps each kind of message to the number, from 1, of the latest fault for which it was a candidate.
@@ -45,7 +45,7 @@ func (a *aimer) aimAtMessages() {
 	})
 }
 
-// hit injects the next fault near a packet, and decides what becomes of that packet.
+// hit injects the next fault at or near the nodes that a packet travels between, and loses or delays that packet.
 func (a *aimer) hit(p sim.Packet, kind string) sim.Verdict {
 	near := a.aimAt(p, kind)
 	a.isDue = true
@@ -59,19 +59,20 @@ func (a *aimer) hit(p sim.Packet, kind string) sim.Verdict {
 		}
 		a.isDue = false
 	})
-	if a.outlive {
+	if a.outlive { // the message is to arrive after its sender has been replaced
 		return a.delayPacket(check.Draw(a.Run, a.label()+" is outlived by", quickTimeout*4/5, 3*quickTimeout))
 	}
 	return a.hinder(a.label()+" delays its message by", a.longDelays)
 }
 
-// aimAt makes a packet the target of the next faults, and returns a worker near it.
+// aimAt makes a packet the target of the next faults, and returns a worker near the packet's sender or receiver.
 func (a *aimer) aimAt(p sim.Packet, kind string) place {
 	a.link, a.method = p.Link, methodOf(kind)
 	end := max(p.Link.From, p.Link.To) // the names of workers sort last, and then the names of managers
 	return a.workerNear(sim.Observation{Node: end, Step: a.World.Step()})
 }
 
+// methodOf returns the RPC method with which the name of a kind of message begins.
 func methodOf(kind string) string {
 	method, _, _ := strings.Cut(kind, " with ")
 	return method
@@ -79,7 +80,7 @@ func methodOf(kind string) string {
 
 func isOfLedger(p sim.Packet) bool { return p.Link.From == topo.Ledger || p.Link.To == topo.Ledger }
 
-// hinder loses or delays a packet.
+// hinder loses or delays a packet. long has further delays to draw from, after which a worker may count as lost.
 func (a *aimer) hinder(label string, long []time.Duration) sim.Verdict {
 	const lost = 0
 	delay := check.Draw(a.Run, label, append([]time.Duration{quickTimeout * 4 / 5, lost, lost, quickTimeout * 9 / 5},

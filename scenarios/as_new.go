@@ -16,16 +16,17 @@ const (
 	// asNew is the key of the failure in which the cluster is not as good as new: faults or jobs have leaked tasks or
 	// state.
 	asNew    = "as new"
-	wasAsNew = "the cluster was as new"
-	// asNewRetention is longer than a burst of faults at call sites lasts (see generated_sites.go).
+	wasAsNew = "the cluster was as new" // the coverage state of a run that has passed this check
+	// asNewRetention is how long the check waits for jobs to expire. That is longer than a burst of faults at call
+	// sites lasts (see generated_sites.go).
 	asNewRetention = 12 * time.Second
 )
 
-// expectAsNew adds a leak check to some runs: after all jobs have expired, no role may hold more tasks, entries or
-// reservations than at its start.
+// expectAsNew adds a leak check to some runs: after all jobs have expired, no gate, manager or worker (role) may hold
+// more tasks, entries or reservations than at its start.
 func (s *Stage) expectAsNew() {
-	s.generated.idle = time.Second
-	// Several gates are not checked, because a gate that no longer leads keeps the state of its last term.
+	s.generated.idle = time.Second // how long clients wait before their first job
+	// A cluster with several gates is not checked, because a deposed leader keeps the state of its last term.
 	if s.Shape.Gates > 0 || !check.Draw(s.Run, "all jobs expire", false, true) {
 		return
 	}

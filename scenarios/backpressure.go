@@ -19,9 +19,9 @@ func backpressureLevels() []*Scenario {
 	return []*Scenario{staleLevel(), withheldProgress(), slowMerger()}
 }
 
-// staleLevel finds the known bugs F4-* (see testdata/mutants). The pressure on each manager, which is how full it is,
-// is drawn as a sequence of phases, each of which lasts for a number of readings. A manager reads it with every report
-// and heartbeat, so levels change at any moment of a push's wait.
+// staleLevel finds the known bugs F4-* (see testdata/mutants). The pressure on each manager, which is how full its
+// buffers are, is drawn as a sequence of phases. Each phase lasts until the manager has read the pressure a number of
+// times. A manager reads it with every report and heartbeat, so levels change at any moment of a push's wait.
 func staleLevel() *Scenario {
 	return &Scenario{
 		ID: "stale-level", Family: "backpressure",
@@ -111,7 +111,7 @@ func (s *Stage) pressure(label string, phases int) func() float64 {
 	}
 }
 
-// controlPlane aims every fault at the gate and the managers.
+// controlPlane returns a function that aims every fault at the gate and the managers.
 func controlPlane(datacenters int) func(f *sim.Faults) {
 	nodes := []string{topo.Gate}
 	for dc := range datacenters {

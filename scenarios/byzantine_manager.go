@@ -25,8 +25,8 @@ type byzantineManager struct {
 	env             core.Env
 	node            *rpc.Node
 	gate            core.Address
-	boot            uint64
-	breaks          bool // whether this node breaks its own streams, by sending entries that contradict themselves
+	boot            uint64 // the random ID of this start of the manager
+	breaks          bool   // whether this node breaks its own streams, by sending entries that contradict themselves
 	gateIncarnation uint64
 	shares          map[string]*byzantineShare // by job
 }
@@ -35,8 +35,8 @@ type byzantineManager struct {
 type byzantineShare struct {
 	stream     stats.Stream
 	windows    stats.Config
-	arrivals   uint64
-	n          uint64
+	arrivals   uint64 // the number of planned arrivals
+	n          uint64 // the number of the latest entry in the stream
 	cumulative stats.Counts
 	started    bool
 	ended      bool // this node has sent its final entry

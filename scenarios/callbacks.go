@@ -14,8 +14,8 @@ import (
 // callbacks returns the scenarios of users' callbacks that misbehave.
 func callbacks() []*Scenario { return []*Scenario{stuckCallbacks()} }
 
-// stuckCallbacks finds the known bugs F7-* (see testdata/mutants). The call from which each callback misbehaves is
-// drawn; most never do.
+// stuckCallbacks finds the mutants testdata/mutants/F7-*. For each callback, the run draws the number of the call from
+// which it misbehaves; most callbacks never do.
 func stuckCallbacks() *Scenario {
 	return &Scenario{
 		ID: "stuck-callbacks", ignoresRules: true, Family: "callbacks",

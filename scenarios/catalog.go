@@ -42,6 +42,7 @@ func All() []*Scenario {
 		concurrentOperations(),
 		generated(),
 	)
+	// Note which repetitive work the runs of each scenario may leave out, to save CPU time.
 	for _, sc := range all {
 		sc.saves = sc.possibleSavings()
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// clientsWithCertificates returns the scenarios of clients that the gate can tell apart.
+// clientsWithCertificates returns the scenarios in which the gate tells clients apart by their certificates.
 func clientsWithCertificates() []*Scenario {
 	return []*Scenario{clientFloods(), gatesKnowOwners()}
 }

@@ -17,7 +17,7 @@ import (
 // clocks returns the scenarios of clocks that are wrong.
 func clocks() []*Scenario { return []*Scenario{skewedClocks(), gateClockJumps()} }
 
-// skewedClocks finds the known bugs F6-* (see testdata/mutants).
+// skewedClocks returns a scenario that finds the mutants F6-* (see testdata/mutants).
 func skewedClocks() *Scenario {
 	return &Scenario{
 		ID: "skewed-clocks", Family: "clock skew, drift, jump",

@@ -17,7 +17,7 @@ import (
 // concurrentOperations returns the scenarios of clients that operate on the same jobs.
 func concurrentOperations() []*Scenario { return []*Scenario{sameJobsAtOnce(), clientsGiveUp()} }
 
-// sameJobsAtOnce uses few keys, so that the operations of different clients overlap on them.
+// sameJobsAtOnce uses few idempotency keys, so that the operations of different clients overlap on the same jobs.
 func sameJobsAtOnce() *Scenario {
 	return &Scenario{
 		ID: "same-jobs-at-once", Family: "idempotent submission and retry storms",
@@ -85,7 +85,8 @@ func atOnce(load time.Duration, operations ...string) func(*Stage) {
 	}
 }
 
-// operate does one operation on a job, or submits the job if it is not known yet. jobs maps keys to job ids.
+// operate does one operation on a job, or submits the job if it is not known yet. jobs maps idempotency keys to job
+// IDs.
 func (s *Stage) operate(env core.Env, c *client.Client, jobs map[string]string, spec protocol.JobSpec, what string) {
 	job, known := jobs[spec.Name]
 	var err error

@@ -18,8 +18,8 @@ func controlPlaneAway() []*Scenario {
 	return []*Scenario{managersWithoutAGate(), jobEndsWithAFullDisk()}
 }
 
-// briefWithoutGate has managers and workers stop load after two seconds without a gate, and workers keep what they have
-// measured.
+// briefWithoutGate adds a standby manager to each datacenter, and makes managers and workers stop load after two
+// seconds without a gate. Workers keep their measurements until the gate is back.
 func briefWithoutGate(s Shape) Shape {
 	s.Standbys = 1
 	s.Manager = func(s *Stage, dc int, c *manager.Config) {
@@ -51,7 +51,8 @@ func managersWithoutAGate() *Scenario {
 	}
 }
 
-// measuredWithoutControl runs a job while something keeps the gates from responding for a time.
+// measuredWithoutControl returns a scenario body that runs a job, while interrupt keeps the gates from responding for
+// the duration away. Everything that the workers have measured must still be counted.
 func measuredWithoutControl(interrupt func(s *Stage, env core.Env, away time.Duration)) func(*Stage) {
 	return func(s *Stage) {
 		s.Client(0, func(env core.Env, c *client.Client) {

@@ -15,7 +15,9 @@ import (
 
 const deadlineFamily = "timeouts and deadlines with extensions"
 
-// deadlines returns the scenarios of jobs that reach a deadline or a timeout.
+// deadlines returns the scenarios of jobs that reach a deadline or a timeout. In each, Sometimes lists the coverage
+// states that some run must reach, InWorld says that it runs only in the simulator, and Usual that it takes no rare
+// branches.
 func deadlines() []*Scenario {
 	return []*Scenario{deadlineExtended(), deadlinePasses(), workflowStuck(), stuckLoadStops(), pausedIsNotStuck()}
 }

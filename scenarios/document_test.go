@@ -34,7 +34,7 @@ func TestScenariosDocumentIsFresh(t *testing.T) {
 	}
 	const checks = 1200 // words that explain the checks
 	const example = 260 // words of the first scenario and its failure
-	const nine = 320    // words of the list of the nine faults
+	const nine = 320    // words of the last section, on the known bugs F1 to F9; see nineFaults
 	assert.LessOrEqual(t, len(strings.Fields(want)), example+checks+nine+listed+33*len(scenarios.All()),
 		"words; a scenario may take 33, and one for each mutant")
 	have, err := os.ReadFile(document)

@@ -19,8 +19,8 @@ import (
 // settled is the key of a failure in which the cluster does not return to the state that it would have without faults.
 const settled = "settled"
 
-// endBySettling gives a simulated run its ending. After the scenario's workload, the faults stop, the cluster must
-// settle, and a probe job must complete. All invariants stay on.
+// endBySettling adds the last phase to a simulated run. After the scenario's workload, the faults stop, the cluster
+// must settle (finish its recovery and all pending work), and a probe job must complete. All invariants stay on.
 func (s *Stage) endBySettling() {
 	cluster := settle.Watch(s.World, &s.audit.Shape)
 	s.World.AfterWorkload(func() {
@@ -87,7 +87,8 @@ const maxProbedWorkers = 8
 // probe runs a short job on all cores, which must complete as on a new cluster.
 func (s *Stage) probe(env core.Env) {
 	ofScenario := s.cluster.Client
-	s.cluster.Client = func(c *client.Config) { // A scenario's clients may be too impatient for any job.
+	// The timeouts of a scenario's clients may be too short for any job, so only two of their settings are copied.
+	s.cluster.Client = func(c *client.Config) {
 		theirs := *c
 		ofScenario(&theirs)
 		c.Silence, c.RetryMost = theirs.Silence, theirs.RetryMost
@@ -116,7 +117,8 @@ func (s *Stage) probe(env core.Env) {
 	s.sleep(env, time.Second/2) // lets the session's callbacks run
 }
 
-// untilSettling has the external pressure on a manager end with the other faults.
+// untilSettling wraps a manager's Config.ExtraFill, the fill of an external resource that adds to backpressure, so that
+// it returns 0 once the faults have ended.
 func (s *Stage) untilSettling(fill func() float64) func() float64 {
 	if fill == nil {
 		return nil

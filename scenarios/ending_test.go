@@ -17,7 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// mustFail runs a script beside a job of 8 s, with each kind of gate, and requires a failure.
+// mustFail runs a script while a job of 8 s is running, once with each kind of gate: without a ledger, with a ledger on
+// a disk, and three gates. It requires a failure with the given key whose message contains message. The script's last
+// argument is the job's id.
 func mustFail(t *testing.T, key, message string, script func(*Stage, core.Env, *client.Client, string)) {
 	t.Helper()
 	for name, shape := range map[string]Shape{"one gate": {}, "disk": {Disk: &memory.Faults{}}, "three": {Gates: 3}} {
@@ -37,7 +39,7 @@ func mustFail(t *testing.T, key, message string, script func(*Stage, core.Env, *
 	}
 }
 
-func TestExpectationsAreCheckedWithAnyGates(t *testing.T) {
+func TestExpectationsAreCheckedWithEveryKindOfGate(t *testing.T) {
 	mustFail(t, invariant.Liveness, "ended CANCELLED", func(s *Stage, env core.Env, c *client.Client, j string) {
 		s.cancelUntilAnswered(env, c, j)
 		s.sleep(env, time.Second)
@@ -67,14 +69,14 @@ func TestTheProbeJobMustComplete(t *testing.T) {
 	})
 }
 
-func TestTheModelIsCheckedWithAnyGates(t *testing.T) {
+func TestTheReferenceModelIsCheckedWithEveryKindOfGate(t *testing.T) {
 	mustFail(t, invariant.Reference, "a budget of 1", func(s *Stage, env core.Env, c *client.Client, _ string) {
 		s.audit.Gate.ActiveJobs = 1 // The gates keep their higher limit.
 		s.mustSubmit(env, c, s.job("one too many", 2, time.Second))
 	})
 }
 
-// Invariants skip a gate whose term has ended, so they must know that a real gate still leads.
+// Invariants skip a gate whose term has ended. This test shows that they do not also skip the gate that leads.
 func TestTheTasksOfTheLeadingGateAreChecked(t *testing.T) {
 	mustFail(t, invariant.NoResidue, "/left lives", func(s *Stage, _ core.Env, _ *client.Client, job string) {
 		s.Host.Workload(cmp.Or(s.audit.Leader().Node, topo.Gate), "job/"+job+"/left", func(env core.Env) {

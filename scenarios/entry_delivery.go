@@ -19,18 +19,20 @@ func entryDelivery() []*Scenario {
 	return []*Scenario{nameTakenWhileCutOff()}
 }
 
-// shortResend makes workers soon resend what is not marked durable.
+// shortResend makes workers soon resend the entries that the gate has not acknowledged as durable.
 func shortResend(_ *Stage, c *worker.Config) { c.Resend = 150 * time.Millisecond }
 
 // inSmallWindows returns a job whose windows are small, so that many entries are in transit.
 func (s *Stage) inSmallWindows(name string, duration time.Duration) protocol.JobSpec {
 	spec := s.job(name, 40, duration)
 	spec.Windows = smallWindows()
+	// sized picks the second value in a reduced run, which most runs are.
 	spec.Windows.Size = sized(s, spec.Windows.Size, 125*time.Millisecond)
 	return spec
 }
 
-// nameTakenWhileCutOff has two sessions under one worker's name; the first worker does not know of the second.
+// nameTakenWhileCutOff starts a second worker under the name of a worker that is cut off by a partition. The first
+// worker does not know of the second.
 func nameTakenWhileCutOff() *Scenario {
 	return &Scenario{
 		ID: "name-taken-while-cut-off", Family: "fencing and zombies",

@@ -42,7 +42,8 @@ func inParallel() *Scenario {
 	}
 }
 
-// parallel returns a job of five concurrent workflows, and a sixth that follows the shortest and needs its own cores.
+// parallel returns a job of five concurrent workflows, and a sixth workflow that starts after the shortest of them and
+// needs its own cores.
 func (s *Stage) parallel(name string) protocol.JobSpec {
 	spec := s.chain(name, 2)
 	first, second := &spec.Workflows[0], &spec.Workflows[1]
@@ -70,7 +71,8 @@ func sharedCore() *Scenario {
 	}
 }
 
-// sharingJob returns a job with a workflow that lasts a second and a longer workflow, in either order.
+// sharingJob returns a job with two concurrent workflows, in either order. One lasts a second, and the other lasts for
+// the given duration.
 func (s *Stage) sharingJob(longer time.Duration) protocol.JobSpec {
 	spec := s.job("first", 5, time.Second)
 	long := spec.Workflows[0]

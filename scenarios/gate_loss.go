@@ -14,10 +14,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// gateTimeout is how long a manager in these scenarios lets load run without a message from its gate.
 const gateTimeout = 2 * time.Second
 
-// gateLoss returns the scenarios of load whose gate does not respond, and of managers and workers that are configured
-// with different timeouts.
+// gateLoss returns the scenarios in which the gate stops responding during a job, in which managers and workers have
+// different timeouts, and in which two processes have the same name.
 func gateLoss() []*Scenario {
 	return []*Scenario{gateBackInTheLastMoment(), timesDiffer(), sameName()}
 }

@@ -26,7 +26,7 @@ func gateRestarts() []*Scenario {
 	}
 }
 
-// onlyGate targets the gate with crashes.
+// onlyGate returns a Scenario.Aim that limits the faults to the gate, and sets their intensity.
 func onlyGate(intensity int) func(f *sim.Faults) {
 	return func(f *sim.Faults) {
 		targetNodes(f, topo.Gate)
@@ -56,13 +56,13 @@ func allComplete(specs func(s *Stage) []protocol.JobSpec) func(*Stage) {
 	}
 }
 
-// patientWorker has a worker keep unacknowledged entries for longer than an outage of the gate lasts.
+// patientWorker makes a worker keep unacknowledged entries for longer than an outage of the gate lasts.
 func patientWorker(_ *Stage, c *worker.Config) { c.Retention = 20 * time.Second }
 
-// patientManager keeps an ended job for as long as a patientWorker keeps its entries.
+// patientManager makes a manager keep an ended job for as long as a patientWorker keeps its entries.
 func patientManager(_ *Stage, _ int, c *manager.Config) { c.Retention = 20 * time.Second }
 
-// longMemory keeps ended jobs until the last client is back.
+// longMemory makes a gate keep ended jobs and their idempotency keys until all clients have reconnected.
 func longMemory(c *gate.Config) { c.Retention, c.KeyMemory = 20*time.Second, 20*time.Second }
 
 func gateRestartsInMidRun() *Scenario {
@@ -77,7 +77,7 @@ func gateRestartsInMidRun() *Scenario {
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 12 * time.Second,
 		Aim:        onlyGate(3),
-		needs:      fineWindows,
+		needs:      fineWindows, // windows keep their usual length, which other scenarios extend to save time
 		Invariants: []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.Liveness},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
@@ -131,7 +131,7 @@ func gateRestartsDuringCancel() *Scenario {
 	}
 }
 
-// cancelled runs a job that is cancelled at some moment.
+// cancelled is the body of a scenario that runs a job, and cancels it at a drawn moment.
 func cancelled(s *Stage) {
 	s.Client(0, func(env core.Env, c *client.Client) {
 		session, err := s.submit(env, c, s.narrowJob("j", 30, 20*time.Second))
@@ -181,7 +181,7 @@ func cancelWithAFullDisk() *Scenario {
 			f.Intensity = 4
 			f.NoSwarm = false // only in a run without crashes must the load stop at once
 		},
-		needs: fullPace,
+		needs: fullPace, // the usual windows, rates and heartbeats, which other scenarios slow down to save time
 		Invariants: []string{
 			invariant.OneOutcome, invariant.TerminalState, invariant.Conservation, invariant.JobRegistry,
 		},

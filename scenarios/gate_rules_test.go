@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// stateOf returns a settable field of the leading gate's term. If the path crosses a slice, it takes the first element.
+// stateOf returns a settable field of the state that the leading gate has for its term. path has the names of the
+// nested fields. If the path crosses a slice, stateOf takes the first element.
 func stateOf(s *Stage, path ...string) reflect.Value {
 	v := reflect.ValueOf(s.cluster.Roles()[cmp.Or(s.audit.Leader().Node, topo.Gate)])
 	for _, name := range append([]string{"term"}, path...) {
@@ -29,6 +30,8 @@ func stateOf(s *Stage, path ...string) reflect.Value {
 	return v
 }
 
+// Each case corrupts the gate's state, so that one of the gate's own checks fails. The failure must have the key of the
+// invariant that reported it in earlier releases, because failure files store that key.
 func TestBrokenRulesOfTheGateKeepTheFailureKeysOfEarlierReleases(t *testing.T) {
 	mustFail(t, invariant.Bounded, "no more jobs", func(s *Stage, env core.Env, c *client.Client, _ string) {
 		stateOf(s, "rules", "config", "ActiveJobs").SetInt(1)

@@ -26,8 +26,10 @@ import (
 // that is possible according to the source.
 
 const (
-	stall      = 1100 * time.Millisecond // longer than the timeout of any call
-	recoveryAt = 3500 * time.Millisecond // By then, a run has met the targets that need no fault.
+	stall = 1100 * time.Millisecond // longer than the timeout of any call
+	// By this time, a run has made the calls and messages that occur without faults. A fault at this time forces a
+	// recovery, which makes further calls and messages occur.
+	recoveryAt = 3500 * time.Millisecond
 )
 
 // What can happen to a message.
@@ -54,24 +56,25 @@ func generatedCalls() *Scenario {
 // callsRun is a run of generated-calls. It is the Host of its nodes, so that it can wrap their environments.
 type callsRun struct {
 	*settlingRun
-	inner      Host
+	inner      Host   // the Host that really runs the nodes
 	refused    string // the node whose running task has just found a queue full
-	callFaults int
+	callFaults int    // the number of faults injected at calls so far
 
-	calls, messages, copies candidates
-	sent                    invariant.MessageKinds
+	calls, messages, copies candidates             // for faults at calls, for loss and delay, and for duplication
+	sent                    invariant.MessageKinds // names the kinds of messages, for Duplicates
 }
 
 // candidates are the calls or messages that one sort of fault may hit. A target gets a chance when it first occurs, and
 // a smaller chance again after each fault. So a rare target is hit about as often as a heartbeat.
 type candidates struct {
 	seenBy map[string]int // by target: 1 + the number of faults injected when the target was last seen
-	oneIn  uint32
+	oneIn  uint32         // the chance of a fault at a new target is 1 in oneIn
 	// left and leftLate are the numbers of faults that may still be injected, so that the cluster comes to rest.
 	// leftLate is for the targets that first occur in a recovery.
 	left, leftLate int
 }
 
+// drawCallsDeployment draws the cluster's configuration for one run, and makes a callsRun its Host.
 func drawCallsDeployment(s *Stage) {
 	drawDeployment(s, 0, 3)
 	shape := &s.Shape
@@ -174,7 +177,8 @@ type director struct {
 
 func (r *callsRun) directorOf(node string) director { return director{r, node} }
 
-// Aim implements intercept.Director. The first client runs the script, so it is never stopped.
+// Aim implements intercept.Director. It draws whether the node is stopped at a blocking call, or the call times out, or
+// both. The first client runs the script, so it is never stopped.
 func (d director) Aim(site *intercept.Site) (stalls bool) {
 	if detector.Built {
 		defer detector.Hide().Restore()
@@ -204,7 +208,7 @@ func (d director) Aim(site *intercept.Site) (stalls bool) {
 	return fault != stop
 }
 
-// Met implements intercept.Director.
+// Met implements intercept.Director. It records as coverage states that an event, such as a timeout, has hit a call.
 func (d director) Met(site *intercept.Site, e intercept.Event) {
 	for _, place := range site.Places {
 		d.Run.Reached(intercept.State(place, e))
@@ -237,7 +241,7 @@ func (d director) Duplicates(m core.Message) bool {
 	return true
 }
 
-// SendsCopy implements intercept.Director.
+// SendsCopy implements intercept.Director. It tells the invariants that the next message is an injected duplicate.
 func (d director) SendsCopy() {
 	if detector.Built {
 		defer detector.Hide().Restore()

@@ -22,20 +22,21 @@ import (
 // generatedRun is what the clients of a generated scenario share.
 type generatedRun struct {
 	jobs    *generate.Jobs
-	policy  *generate.Policy // nil if the gate has no policy
-	actions []action
+	policy  *generate.Policy // the gate's access policy; nil if it has none
+	actions []action         // the actions from which clients draw
 	known   []knownJob
 	clients []*generatedClient
-	// narrow changes the features of the jobs; it may be nil.
+	// narrow restricts the features of the generated jobs; it may be nil.
 	narrow func(*generate.Jobs)
-	// counts are how many jobs a client may submit, and idle how long it waits before the first.
+	// counts are the possible numbers of jobs that a client submits, and idle is how long it waits before its first
+	// job.
 	counts []int
 	idle   time.Duration
 	// overloads is the number of active faults that make the managers reject entries.
 	overloads int
-	// moments are additional kinds of facts that may trigger aimed faults.
+	// moments are additional kinds of facts that may trigger aimed faults, which are timed to hit a chosen event.
 	moments []moment
-	// aimsAtMessages has kinds of messages trigger the aimed faults, instead of facts.
+	// aimsAtMessages makes messages trigger the aimed faults, instead of facts.
 	aimsAtMessages bool
 	// pause is added to each wait between the actions of a client.
 	pause time.Duration
@@ -43,7 +44,7 @@ type generatedRun struct {
 	slowReaders bool
 	// slowBegin is how long a client takes to add its subscriptions to a new session.
 	slowBegin time.Duration
-	// durations and margins are as in generate.NewJobs.
+	// durations and margins are passed to generate.NewJobs, which draws the times of the jobs from them.
 	durations, margins []time.Duration
 	// unattended makes the gate cancel jobs that no client follows, and makes clients leave some jobs unfollowed.
 	unattended bool
@@ -59,7 +60,7 @@ type generatedRun struct {
 type knownJob struct {
 	id    string
 	spec  protocol.JobSpec
-	owner int
+	owner int // the index of the client that has submitted it
 }
 
 // action is something that clients do with their jobs, or with the jobs of others.
@@ -76,7 +77,7 @@ const (
 	changeNow action = "a valid change"
 	submitJob action = "submit"
 	followJob action = "follow"
-	readKept  action = "kept results"
+	readKept  action = "kept results" // read the results that the gate keeps of finished jobs
 )
 
 // generatedClient is one client of a generated scenario.
@@ -125,6 +126,7 @@ func (a *generatedClient) play() {
 			if session.Books().Status.Job != "" {
 				a.Run.Errorf("the session of job %s has a push before its subscriptions are added", job.Job)
 			}
+			// Witness records what the session receives, for the audit of the run.
 			a.audit.Witness(a.client, session, spec)
 			if a.slowReaders {
 				reader = a.readSlowly(a.env, session)
@@ -141,11 +143,12 @@ func (a *generatedClient) play() {
 		a.Run.Reached("a late worker ran load")
 	}
 	a.waitForRemoval(a.env)
-	for a.World.Now() < a.audit.Disturbed || a.acting > 0 { // The ending would cut a fault or an action short.
+	for a.World.Now() < a.audit.Disturbed || a.acting > 0 { // Returning would cut a fault or an action short.
 		a.sleep(a.env, time.Second)
 	}
 }
 
+// reachRefusal records the coverage state for the kind of refusal that err is, if any.
 func (a *generatedClient) reachRefusal(err error) {
 	switch {
 	case errors.Is(err, rpc.NotPermitted):
@@ -211,7 +214,7 @@ func (a *generatedClient) leaveAlone(job knownJob) error {
 	}
 }
 
-// use acts a few times while a job runs, and asks for it after its end.
+// use takes a few random actions while a job runs, and asks for the job's status after its end.
 func (a *generatedClient) use(own knownJob, session *client.Session, reader *slowReader) error {
 	const ms = time.Millisecond
 	for n := 0; n < 8 && !a.audit.Ended(own.id) && a.env.Context().Err() == nil; n++ {
@@ -235,7 +238,7 @@ func (a *generatedClient) use(own knownJob, session *client.Session, reader *slo
 	return nil
 }
 
-// act does something with a job. The model judges the response.
+// act does something with a job. The reference model checks the response.
 func (a *generatedClient) act(what action, job knownJob, label string) {
 	ctx, model := a.env.Context(), a.audit.Model
 	var err error
@@ -253,7 +256,7 @@ func (a *generatedClient) act(what action, job knownJob, label string) {
 	case submitJob:
 		a.runTogether(a.env, a.client, []protocol.JobSpec{a.jobs.Job(strings.ReplaceAll(label, " ", "-"))})
 	case resubmit:
-		// A key belongs to a team, and may name a different job once its job has ended.
+		// An idempotency key belongs to a team of clients, and may name a different job once its job has ended.
 		if job.owner == a.index && a.followed[job.id] && !a.audit.Ended(job.id) && (a.policy == nil || a.index != 1) {
 			job.spec.Criteria = label
 			job.spec.AcceptLost = job.spec.AcceptLost != check.Draw(a.Run, label+" is another job", false, true)

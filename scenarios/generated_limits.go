@@ -44,8 +44,8 @@ func generatedTightDeadlines() *Scenario {
 	}
 }
 
-// monitor has the model look at every gate, manager and worker a few times, as their operator does. A client lists the
-// jobs whenever a queued job begins to start.
+// monitor has the reference model read the status of every gate, manager and worker a few times, as an operator would.
+// A client lists the jobs whenever a queued job begins to start.
 func (s *Stage) monitor() {
 	s.watch(func(o sim.Observation) {
 		if f, is := o.Event.(fact.StartBegan); is {

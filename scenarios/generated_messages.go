@@ -42,8 +42,8 @@ func generatedMessages() *Scenario {
 	}
 }
 
-// drawDeployment draws a small cluster with a realistic shape, quick retries, and long timeouts for giving up. The
-// number of its gates is drawn from gates.
+// drawDeployment draws a small cluster with a realistic shape, quick retries, and long timeouts for giving up.
+// Shape.Gates is drawn from gates; 0 stands for a single gate with a ledger on its disk.
 func drawDeployment(s *Stage, gates ...int) {
 	shape := &s.Shape
 	s.generated = &generatedRun{}
@@ -67,9 +67,10 @@ func drawDeployment(s *Stage, gates ...int) {
 	}
 }
 
-// settlingRun is a run of generated-messages.
+// settlingRun is a run of the scenario generated-messages. After each fault, the cluster must settle: it must return to
+// the state that it would have without faults.
 type settlingRun struct {
-	*aimer
+	*aimer  // injects the faults, each when a chosen fact or message occurs
 	client  *client.Client
 	jobs    []*settlingJob
 	running map[stats.Stream]sim.Observation // where each attempt began
@@ -90,11 +91,13 @@ func (r *settlingRun) startScript() {
 	}
 }
 
+// settlingJob is a job that the client has submitted.
 type settlingJob struct {
 	*client.Session
 	continues bool // the job is long and was not cancelled, so its load must still run
 }
 
+// observe tracks which attempts run. It fails the run if the only manager of a datacenter gives up the lead.
 func (r *settlingRun) observe(o sim.Observation) {
 	switch f := o.Event.(type) {
 	case fact.LoadAccepted:
@@ -108,6 +111,7 @@ func (r *settlingRun) observe(o sim.Observation) {
 	}
 }
 
+// play is the client's script: it draws the faults, submits a job, and checks the recovery.
 func (r *settlingRun) play(env core.Env, c *client.Client) {
 	r.client, r.total = c, check.Draw(r.Run, "aimed faults", 3, 2, 4, 5)
 	kinds := check.Swarm(r.Run, "faults", gateRestart, managerRestart, managerRestart, stopManager, workerRestart,
@@ -130,6 +134,8 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 	}
 }
 
+// drawFault draws the next fault from kinds, and its duration. If it draws an action of the user instead, it starts
+// that action and returns an empty fault.
 func (r *settlingRun) drawFault(label string, kinds []faultName) aimedFault {
 	if g := r.World.Node(topo.Gate); !g.Up() && check.Draw(r.Run, label+" brings the gate back", false, true) {
 		g.Restart()
@@ -183,7 +189,8 @@ func (r *settlingRun) start(env core.Env, spec protocol.JobSpec) {
 	r.jobs = append(r.jobs, &settlingJob{session, spec.Workflows[0].Plan.Duration == longJob})
 }
 
-// act has the client do something beside its first job.
+// act starts an action of the user in a new task: it cancels, changes or reattaches to the first job, or submits a
+// second job.
 func (r *settlingRun) act(kind faultName) {
 	r.acting++
 	r.Host.Workload(topo.Client(0), string(kind), func(env core.Env) {
@@ -208,8 +215,8 @@ func (r *settlingRun) act(kind faultName) {
 }
 
 // requirePromptRecovery waits for a fixed time after the last fault. Then each job must have its result and send no
-// load, or run in every datacenter if it is meant to continue. The ending of the run cannot check this: it waits for as
-// long as the cluster needs, and until all jobs have ended.
+// load, or run in every datacenter if it is meant to continue. The usual checks at the end of a run cannot replace
+// this, because they wait for as long as the cluster needs, and until all jobs have ended.
 func (r *settlingRun) requirePromptRecovery(env core.Env) {
 	const poll = 250 * time.Millisecond
 	for calm := time.Duration(0); calm < promptly; {
@@ -236,7 +243,7 @@ func (r *settlingRun) requirePromptRecovery(env core.Env) {
 	}
 }
 
-// attemptsOf returns how many engines run load of a job.
+// attemptsOf returns how many attempts of a job are running on workers that are alive.
 func (r *settlingRun) attemptsOf(job string) (n int) {
 	for stream, began := range r.running { //simvet:allow a count does not depend on the order
 		if node := r.World.Node(began.Node); stream.Job == job && node.Up() && node.Incarnation() == began.Incarnation {

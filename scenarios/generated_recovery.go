@@ -15,6 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// generatedInterruptions runs randomly drawn jobs while gates and managers restart and connections fail. In the
+// scenarios of this file, aimFaults times each fault to hit an event of the run; its last arguments are the possible
+// numbers of faults.
 func generatedInterruptions() *Scenario {
 	return &Scenario{
 		ID: "generated-interruptions", InWorld: true, Usual: true, splitsAdoptions: true,
@@ -45,6 +48,7 @@ func generatedInterruptions() *Scenario {
 	}
 }
 
+// generatedRecovery runs randomly drawn jobs while workers fail.
 func generatedRecovery() *Scenario {
 	return &Scenario{
 		ID: "generated-recovery", InWorld: true, Usual: true, splitsAdoptions: true,
@@ -111,6 +115,7 @@ func generatedSuccessors() *Scenario {
 	}
 }
 
+// generatedQueue runs randomly drawn jobs that have to wait for each other in the gate's queue.
 func generatedQueue() *Scenario {
 	return &Scenario{
 		ID: "generated-queue", InWorld: true, Usual: true,

@@ -15,13 +15,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// These scenarios script no race. For a short time in each run, the burst, the simulator delays and refuses calls at
-// any call site of any role, and lets changes of the cluster, such as a crash, overtake them. The calm time afterwards
-// shows what has gone wrong.
+// These scenarios have no scripted race. For a short time in each run, the burst, the simulator delays and refuses
+// calls at any call site ("site") of any role. While a call is delayed, it lets the cluster change, for example by a
+// crash. The time without faults afterwards shows what has gone wrong.
 
 const (
-	siteDelay  = 1200 * time.Millisecond // longer than the timeout of a call and its retry
-	siteWindow = 2500 * time.Millisecond
+	siteDelay  = 1200 * time.Millisecond // the longest delay; longer than the timeout of a call and its retry
+	siteWindow = 2500 * time.Millisecond // the length of a burst
 	// maxChanges bounds the changes of the cluster that a run causes, so that the cluster comes to rest.
 	maxChanges = 4
 )
@@ -91,7 +91,8 @@ func generatedSitesRecovery() *Scenario {
 	}
 }
 
-// change is an aimed fault, and the fact that shows that the cluster has reacted to the fault.
+// change is a fault that changes the cluster, and the kind of fact that shows that the cluster has reacted to the
+// fault.
 type change struct {
 	kind  faultName
 	shown moment
@@ -99,13 +100,13 @@ type change struct {
 
 // burst is the time of a run in which faults are injected at call sites.
 type burst struct {
-	*aimer
+	*aimer  // injects the changes
 	changes []change
 	silence time.Duration // how long workers run load without a response from a manager
-	until   time.Duration
+	until   time.Duration // when the burst ends
 }
 
-// newBurst draws a small cluster.
+// newBurst draws a small cluster, and returns the burst for it.
 func (s *Stage) newBurst(gates string, silence time.Duration) *burst {
 	g := s.generateRecovering(gates, 500*time.Millisecond, silence)
 	s.Shape.Datacenters, s.Shape.Clients = check.Draw(s.Run, "datacenters at sites", 1, 1, 1, 2), 1
@@ -139,7 +140,7 @@ func (s *Stage) newBurst(gates string, silence time.Duration) *burst {
 
 func (c change) String() string { return c.shown.name }
 
-// begin causes a first change at a time, unless its kind is empty. The faults at sites begin some time after it.
+// begin causes the change first at the time at, unless first is empty. The faults at sites begin at at+after.
 func (b *burst) begin(at, after time.Duration, first faultName) {
 	at += b.generated.idle
 	b.until = at + after + siteWindow
@@ -190,7 +191,8 @@ func (b *burst) slowDisk() {
 	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(""))
 }
 
-// cause injects a change of the cluster, a fault of the given kind, near a node.
+// cause injects a change of the cluster, a fault of the given kind. The node decides which worker the fault affects;
+// see workerNear.
 func (b *burst) cause(kind faultName, node string) {
 	if b.number == maxChanges || kind == "" {
 		return

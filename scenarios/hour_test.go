@@ -65,7 +65,7 @@ func (h hour) scenario() *Scenario {
 	}
 }
 
-// shortMemory has workers forget within a round what has ended.
+// shortMemory makes workers forget their ended attempts within a round.
 func shortMemory(s *Stage, c *worker.Config) {
 	shortWorkerTimeouts(s, c)
 	c.Remember = aRound
@@ -82,6 +82,7 @@ func (s *Stage) disturbedRound(env core.Env, c *client.Client, round int) {
 		{topo.Worker(0, 0), (*sim.Node).Crash}, {topo.Manager(1), (*sim.Node).Crash},
 		{topo.Worker(1, 1), (*sim.Node).Stop}, {"visitor", (*sim.Node).Crash},
 	} {
+		// Tell the invariants that nodes are down on purpose until then.
 		s.audit.Disturbed = s.World.Now() + 10*time.Second
 		group := core.NewGroup(env, env.Context())
 		group.Go("disturb/"+way.node, func(context.Context) error {
@@ -132,7 +133,8 @@ func (s *Stage) runAndClose(
 	_ = group.Wait()
 }
 
-// visit submits a job and follows it to its end, unless the node crashes before.
+// visit is the program of the node "visitor", a client that crashes in each round. It submits a job and follows it to
+// its end, unless the node crashes before.
 func (s *Stage) visit(env core.Env) {
 	c, err := s.cluster.NewClient(env, "visitor", 0)
 	if err != nil {
@@ -203,8 +205,8 @@ func TestAnHourLeavesMemoryFlat(t *testing.T) {
 
 const (
 	mayRemember = 64 // maximum number of replaced processes that a manager remembers
-	// namesOfARound is the size in bytes of the names of all tasks of a round. One job that is not forgotten
-	// takes at least as much.
+	// namesOfARound is the size in bytes of the names of all tasks of a round, which the simulator keeps. A single
+	// leaked job takes at least as much.
 	namesOfARound = 32 << 10
 )
 

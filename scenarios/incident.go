@@ -40,8 +40,8 @@ func FromIncident(name string, data []byte) (*Scenario, error) {
 		return nil, fmt.Errorf("%s: damaged: no gate accepts its job: %w", name, err)
 	}
 	return &Scenario{
-		// The search looks for the symptom that the user saw, and not for broken core.Rules, as its stored failures
-		// did.
+		// The search looks for the symptom that the user saw. A broken core.Rules would end the run before that symptom
+		// shows, and stored failure files would then not replay as recorded.
 		ignoresRules: true,
 
 		ID: in.ID(), Family: "incidents", Line: "what has happened to a real job", InWorld: true, Usual: true,
@@ -53,16 +53,16 @@ func FromIncident(name string, data []byte) (*Scenario, error) {
 
 // incidentRun is one run of an incident's script: the cluster, job and faults that were derived from a real job.
 type incidentRun struct {
-	aimer
+	aimer  // injects the faults
 	script *incidents.Script
 
 	client  *client.Client
 	job     string
-	blocker string   // the job behind which the incident's job waits in the queue
-	pending int      // faults that have not begun
-	victims []string // the workers that a fault has hit
-	armed   []*armedFault
-	fills   []float64 // the fill of each active fault that raises the backpressure level
+	blocker string        // the job behind which the incident's job waits in the queue
+	pending int           // faults that have not begun
+	victims []string      // the workers that a fault has hit
+	armed   []*armedFault // faults that wait for a node to record a certain fact
+	fills   []float64     // each active backpressure fault's value for ExtraFill, 0 to 1
 
 	leaders  map[string]string // managers, by datacenter
 	attempts []latestAttempt
@@ -125,7 +125,7 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	return r
 }
 
-// declareFaults has the reference model require as much as the script's faults allow.
+// declareFaults tells the reference model what it may require of the run: as much as the script's faults allow.
 func (r *incidentRun) declareFaults() {
 	onlyCrashes, outages := true, time.Duration(0)
 	for _, f := range r.script.Faults {

@@ -14,20 +14,22 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// A gate knows the time of a fault only to about a heartbeat, and cannot tell a crash from a pause or a partition. So
-// each run draws the exact time and the kind of each fault. By default a fault is as it was recorded.
+// This file injects the faults of an incident: the outages that a gate has recorded during a real load test. A gate
+// knows the time of a fault only to about a heartbeat, and cannot tell a crash from a pause or a partition. So each run
+// draws the exact time and the kind of each fault. By default a fault is as it was recorded.
 
 // incidentReconnect is how long nodes with default settings take to reconnect to a restarted node.
 const incidentReconnect = 9 * time.Second
 
-// armedFault is a fault that waits for a kind of fact.
+// armedFault is a fault that is injected when a node records a certain kind of fact.
 type armedFault struct {
-	moment   moment
-	delay    time.Duration
+	moment   moment        // the kind of fact that triggers the fault
+	delay    time.Duration // from the fact to the fault
 	inject   func()
-	released bool
+	released bool // the injection has been scheduled
 }
 
+// release schedules the injection of a fault, unless it is already scheduled.
 func (r *incidentRun) release(a *armedFault) {
 	if !a.released {
 		a.released = true
@@ -35,10 +37,11 @@ func (r *incidentRun) release(a *armedFault) {
 	}
 }
 
-// schedule has a fault injected near its time, or right after a step of the cluster near that time.
+// schedule arranges that a fault is injected near its recorded time. In some runs, the fault follows right after a fact
+// that a node records near that time.
 func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	const ms, near = time.Millisecond, 1500 * time.Millisecond
-	if f.IsQueue() { // the cause of a wait in the queue is in place before the job; only its end is scheduled
+	if f.IsQueue() { // the job is queued from the start, so only the end of its wait is scheduled
 		r.World.After(f.Until, "dequeue", func() {
 			r.pending--
 			r.dequeue()
@@ -63,6 +66,8 @@ func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	r.World.After(f.From+near, "aim", func() { r.release(a) })
 }
 
+// injectFault injects a fault for a duration. r.begin tells the invariants that a fault begins, and returns the
+// function that reports its end.
 func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Duration) {
 	if f.Permanent {
 		lasts = forGood
@@ -101,8 +106,8 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 	}
 }
 
-// loseForGood takes down a leader that nobody has replaced, with its standbys. Nothing can tell workers to stop then,
-// so the fault lasts until the workers stop by themselves.
+// loseForGood permanently takes down a leader that was not replaced in the incident, with its standbys. Nothing can
+// tell workers to stop then, so the fault lasts until the workers stop by themselves.
 func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter time.Duration) {
 	for _, node := range nodes {
 		healed := r.begin("")
@@ -110,8 +115,8 @@ func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter 
 	}
 }
 
-// takeDown is like Stage.restart, but a node that has shut down for good also closes its connections, as a process
-// does.
+// takeDown crashes a node, or shuts it down if leaves is set, and restarts it after the time down. Unlike with
+// Stage.restart, a node that has shut down for good also closes its connections, as a process does.
 func (r *incidentRun) takeDown(name string, leaves bool, down time.Duration, healed func()) {
 	r.restart(name, leaves, down, func() {
 		if node := r.World.Node(name); down == forGood && !node.HasTasks() {
@@ -162,7 +167,8 @@ func (r *incidentRun) takeDownStandbys(f incidents.Fault, leader string, nodes [
 	}
 }
 
-// raiseLevel puts pressure on the first datacenter, whose manager reads the pressure once a heartbeat.
+// raiseLevel raises the backpressure level of the first datacenter for a time. That lasts at least a heartbeat, because
+// the manager reads the pressure once a heartbeat.
 func (r *incidentRun) raiseLevel(level incident.Kind, lasts time.Duration) {
 	fill := map[incident.Kind]float64{incident.Throttle: 0.75, incident.Batch: 0.9, incident.Reject: 1}[level]
 	healed := r.begin("")
@@ -174,7 +180,7 @@ func (r *incidentRun) raiseLevel(level incident.Kind, lasts time.Duration) {
 	})
 }
 
-// request repeats a client's request from the incident. The checks judge the response.
+// request repeats a client's request from the incident. It ignores the response, which the invariants check.
 func (r *incidentRun) request(env core.Env, kind incident.Kind, label string) {
 	change := protocol.Change{Job: r.job}
 	switch kind {

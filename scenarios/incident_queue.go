@@ -9,13 +9,14 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// withholdCores keeps the workers of a datacenter from booting, if the job of an incident has waited for cores.
+// withholdCores keeps the workers of the first datacenter from booting, if the real job that the run reproduces (the
+// incident) has waited for cores. r.dequeue later starts them.
 func (r *incidentRun) withholdCores() {
 	if !r.script.Has(incident.QueuedForCores) {
 		return
 	}
 	r.World.After(0, "no cores", func() {
-		healed := r.begin("")
+		healed := r.begin("") // tells the invariants that a fault begins
 		for _, worker := range r.workersOf(0) {
 			r.World.Node(worker).Crash()
 		}

@@ -21,18 +21,19 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// outage is something that happens to a job in a cluster with the default timeouts. It shares no code with the scripts
-// of incidents, so it tests them as independently as a real outage would.
+// outage is something that happens to a job in a cluster with the default timeouts. The job's incident record lists
+// what has happened, and FromIncident turns that record into a scenario. An outage shares no code with such scenarios,
+// so it tests them as independently as a real outage would.
 type outage struct {
-	row, name string
+	row, name string        // row is the outage's row in the table of docs/operating/outages.md, if any
 	shape     Shape         // by default, one datacenter with two workers
-	load      time.Duration // of the job
-	cores     uint32        // of the job; 0: as many as workers
-	blocked   time.Duration // the load of an earlier job with the same target
+	load      time.Duration // how long the job's load lasts
+	cores     uint32        // the job's cores; 0: as many as workers
+	blocked   time.Duration // how long an earlier job with the same target keeps the job in the queue
 	happen    func(a actor) // begins 5 s after the job was accepted
 	asks      bool          // the record is from `status --incident` right afterwards, and not from the result
 
-	outcome string
+	outcome string  // the expected outcome of the job
 	events  []dated // all events that the record must have
 }
 
@@ -49,7 +50,7 @@ type actor struct {
 	*Stage
 	env    core.Env
 	client *client.Client
-	id     string // of the job
+	id     string // the job's ID
 }
 
 func (a actor) wait(seconds float64) { a.sleep(a.env, time.Duration(seconds*float64(time.Second))) }
@@ -273,7 +274,8 @@ func TestEachRowOfTheManualsFailureTableHasATestedOutage(t *testing.T) {
 	require.ElementsMatch(t, rows[2:], slices.Compact(tested), "each row needs an outage in this file")
 }
 
-// The record of an outage says what has happened and when, and a search around it has the same outcome.
+// The record of an outage says what has happened and when. Some run of the scenario that is made from the record has
+// the same outcome.
 func TestAnOutageIsRecordedAndReproduced(t *testing.T) {
 	need.Long(t)
 	for _, o := range append(documentedOutages(), otherOutages()...) {
@@ -343,7 +345,7 @@ func (o outage) play(a actor) (file []byte, err error) {
 		spec.Windows.Size = 500 * time.Millisecond
 		return spec
 	}
-	a.wait(3) // until every node has found the one that leads
+	a.wait(3) // until every node has found the leader
 	if o.blocked > 0 {
 		defer a.await(a.env, a.mustSubmit(a.env, a.client, job("first", o.blocked)), longEnough)
 	}

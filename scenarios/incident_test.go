@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// TestIncidents makes a regression test of each result in testdata/incidents.
+// TestIncidents makes a regression test of each incident in testdata/incidents. An incident is the result of a real
+// job, whose recorded events the simulator injects as faults.
 func TestIncidents(t *testing.T) {
 	t.Parallel()
 	paths, err := filepath.Glob("../testdata/incidents/*.json")
@@ -35,6 +36,7 @@ func TestIncidents(t *testing.T) {
 	}
 }
 
+// injectedKinds are the kinds of recorded events from which a run makes faults.
 var injectedKinds = []incident.Kind{
 	incident.GateReplaced, incident.LedgerFailed, incident.ManagerRestarted, incident.ManagerReplaced,
 	incident.ManagerSilent, incident.ManagerStopped, incident.WorkerLost, incident.WorkerRestarted, incident.WorkerLeft,
@@ -53,6 +55,7 @@ func smallRecord() incident.Record {
 	}
 }
 
+// checkRecord makes a scenario from the record of an incident, and requires that its runs pass.
 func checkRecord(t *testing.T, r incident.Record, o simtest.Options) {
 	for _, e := range r.Events {
 		if e.Kind == incident.Queued || e.Kind == incident.QueuedForCores {

@@ -16,7 +16,8 @@ func isSilence(kind incident.Kind) bool {
 	return kind == incident.WorkerCutOff || kind == incident.WorkerSilent || kind == incident.IdleSilent
 }
 
-// failWorkers injects a fault of an incident into the workers that it selects.
+// failWorkers injects a fault into the workers that it selects. The fault is from an incident: the recorded outages of
+// a real job, which this run reproduces. label names the fault in the run's choices.
 func (r *incidentRun) failWorkers(f incidents.Fault, label string, lasts time.Duration) {
 	managers := r.audit.Shape.ManagersOf(topo.Datacenter(f.Datacenter))
 	for _, worker := range r.victimsOf(f) {
@@ -70,7 +71,7 @@ func (r *incidentRun) workersOf(dc int) (names []string) {
 	return names
 }
 
-// ensureWorker starts a worker in a datacenter in which all are down.
+// ensureWorker restarts one worker of a datacenter if all its workers are down.
 func (r *incidentRun) ensureWorker(dc int) {
 	workers := r.workersOf(dc)
 	if !slices.ContainsFunc(workers, func(worker string) bool { return r.World.Node(worker).Up() }) {

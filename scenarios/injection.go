@@ -13,12 +13,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// injection is a fault that is being injected, or one piece of a fault that stops and then returns.
+// injection is a fault that is being injected. An intermittent fault has one injection for each piece, that is, for
+// each period in which it is active.
 type injection struct {
 	*Stage
 	fault
-	aimer                 *aimer // nil for a fault that a plan has scheduled
-	gate, manager, worker string
+	// Aimer injects aimed faults, which an event of the run triggers. It is nil for a fault that the run's plan has
+	// scheduled at a fixed time.
+	aimer                 *aimer
+	gate, manager, worker string // the nodes that the fault may hit
 }
 
 func (s *Stage) newInjection(f fault, a *aimer) *injection {
@@ -60,7 +63,8 @@ func (i *injection) label() string {
 	return i.aimer.label()
 }
 
-// begin calls aimer.begin for an aimed fault. The outages of a plan are recorded in the plan's history instead.
+// begin records that an aimed fault begins, and returns the function to call when it is over; see aimer.begin. It does
+// nothing for a planned fault, whose outage inject has recorded.
 func (i *injection) begin(worker string) (healed func()) {
 	if i.aimer == nil {
 		return func() {}
@@ -68,7 +72,7 @@ func (i *injection) begin(worker string) (healed func()) {
 	return i.aimer.begin(worker)
 }
 
-// lasting calls begin, and end when the fault is over.
+// lasting calls the function begin now, and the function end when the fault is over.
 func (i *injection) lasting(begin, end func()) {
 	healed := i.begin("")
 	begin()
@@ -78,7 +82,7 @@ func (i *injection) lasting(begin, end func()) {
 	})
 }
 
-// pause pauses a node. It resumes only the process that it has paused, not one that another fault had paused.
+// pause pauses a node. It does not resume a process that another fault had paused, or that has restarted meanwhile.
 func (i *injection) pause(name string) {
 	node := i.World.Node(name)
 	wasRunning, incarnation := node.Up() && !node.Paused(), node.Incarnation()
@@ -89,6 +93,7 @@ func (i *injection) pause(name string) {
 	})
 }
 
+// suspend suspends a running node as if its machine slept: its monotonic clock stands still meanwhile.
 func (i *injection) suspend(name string) {
 	if node := i.World.Node(name); node.Up() && !node.Paused() {
 		i.audit.Suspend(name, i.lasts)
@@ -96,16 +101,18 @@ func (i *injection) suspend(name string) {
 	}
 }
 
+// jump makes the wall clock of a node jump.
 func (i *injection) jump(node string, by time.Duration) {
 	i.user.history.jumps = append(i.user.history.jumps, node)
 	i.user.derive()
 	i.World.Node(node).JumpWall(by)
 }
 
-// forGood is how long a fault lasts that is never healed.
+// forGood is the duration of a fault that is never healed.
 const forGood = -1
 
-// restart crashes a node or has it leave, and boots it again after it has been down for a time.
+// restart crashes a node or, if leaves is set, shuts it down. It boots the node again after it has been down for a
+// time.
 func (s *Stage) restart(name string, leaves bool, down time.Duration, healed func()) {
 	node := s.World.Node(name)
 	incarnation := node.Incarnation()
@@ -181,8 +188,8 @@ func (i *injection) delayClass() {
 	i.addRule("late class", i.lasts+by, "", sim.DeliverAfter(by/2), func(p sim.Packet) bool { return p.Class == class })
 }
 
-// loseMethod drops all messages with the same method as the message that was hit. Messages of other methods thus
-// overtake all their retries.
+// loseMethod drops all messages with the same RPC method and receiver as the last message that an aimed fault has hit.
+// Messages of other methods thus overtake all their retries.
 func (i *injection) loseMethod() {
 	kinds, method, to := invariant.MessageKinds{}, i.aimer.method, i.aimer.link.To
 	i.World.TraceFault("each " + method + " to " + to + " is lost for " + i.lasts.String())
@@ -191,7 +198,8 @@ func (i *injection) loseMethod() {
 	})
 }
 
-// addRule gives some packets a verdict for a time. worker is as for aimer.begin.
+// addRule adds a network rule that gives the packets that match is a verdict, such as a drop, for a time. worker names
+// the worker that the fault may take down, or is empty.
 func (i *injection) addRule(name string, lasts time.Duration, worker string, v sim.Verdict, is func(sim.Packet) bool) {
 	healed := i.begin(worker)
 	rule := i.World.AddRule(name, func(p sim.Packet) sim.Verdict {

@@ -62,6 +62,7 @@ func (s *Stage) waitThroughOutages(env core.Env, c *client.Client) {
 	}
 }
 
+// cancelDuringAdoption cancels a job during its adoption, in which the gate hands the job to a restarted manager.
 func cancelDuringAdoption() *Scenario {
 	shape := durableShape()
 	shape.Disk.Latency = 2 * time.Second
@@ -116,6 +117,7 @@ func (s *Stage) queueAcrossRestart(env core.Env, c *client.Client) {
 	s.await(env, later, longEnough)
 }
 
+// restartForgetsNothing checks that a gate's idempotency keys and its list of datacenters survive a restart.
 func restartForgetsNothing() *Scenario {
 	shape := durableShape()
 	shape.Datacenters, shape.Gate = 2, func(c *gate.Config) { c.KeyMemory = 20 * time.Second }
@@ -150,6 +152,8 @@ func (s *Stage) submitAcrossRestart(env core.Env, c *client.Client) {
 	s.mustComplete(env, c, []protocol.JobSpec{first}) // the first job's key has expired
 }
 
+// managerRestartsBeforeOpen restarts a manager after it has split its share of a job among its workers, and before the
+// gate has opened the attempts. The gate waits for the other datacenter, whose dispatch is held.
 func managerRestartsBeforeOpen() *Scenario {
 	return &Scenario{
 		ID: "manager-restarts-before-open", Family: interruptionFamily, InWorld: true, Usual: true,
@@ -175,6 +179,8 @@ func managerRestartsBeforeOpen() *Scenario {
 	}
 }
 
+// sharedCoreIsAdopted checks that a restarted manager knows that a core is in use while one of the workflows that share
+// it still runs.
 func sharedCoreIsAdopted() *Scenario {
 	return &Scenario{
 		ID: "shared-core-is-adopted", Family: interruptionFamily, InWorld: true, Usual: true,
@@ -194,6 +200,8 @@ func sharedCoreIsAdopted() *Scenario {
 	}
 }
 
+// unattendedAcrossRestart checks that the downtime of a gate does not count towards CancelUnattended, the time after
+// which a job that no client follows is cancelled.
 func unattendedAcrossRestart() *Scenario {
 	shape := durableShape()
 	shape.Client = func(c *client.Config) {
@@ -222,6 +230,7 @@ func unattendedAcrossRestart() *Scenario {
 	}
 }
 
+// keysOfTeams checks that each team has its own idempotency keys.
 func keysOfTeams() *Scenario {
 	return &Scenario{
 		ID: "keys-of-teams", Family: interruptionFamily, InWorld: true, Usual: true,

@@ -10,9 +10,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// rogueEntries finds the known bugs F3-* (see testdata/mutants). The rogue is a Byzantine manager of a datacenter of
-// its own: the gate dispatches to it, and it owns one stream of each job. Between valid entries it sends every kind
-// of invalid one. In half of the runs it breaks its stream, at a random moment. It refuses the third job.
+// rogueEntries is the scenario that finds the mutant testdata/mutants/F3-malformed-ends-the-task.txtar. The rogue is a
+// Byzantine manager with a datacenter of its own: the gate dispatches to it, and it owns one stream of each job.
+// Between valid entries it sends every kind of invalid entry. In half of the runs it also breaks the protocol of its
+// own stream, at a random moment. It refuses the third job.
 func rogueEntries() *Scenario {
 	return &Scenario{
 		ID: "rogue-entries", Family: "message limits",

@@ -57,7 +57,8 @@ func (s *Stage) mustComplete(env core.Env, c *client.Client, specs []protocol.Jo
 	}
 }
 
-// slow makes a node's CPU slow, if the host can do that, so that its tasks interleave.
+// slow makes a node's CPU slow, so that its tasks interleave more. It does nothing unless the scenario runs in a
+// simulated World.
 func (s *Stage) slow(node string) {
 	if s.World != nil {
 		s.World.Node(node).SetStalls(sim.StallWeights{6000, 2400, 1400, 190, 10})

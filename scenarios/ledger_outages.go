@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// ledgerOutages returns the scenarios of a gate that loses its ledger, its managers or itself at a chosen moment.
+// ledgerOutages returns the scenarios in which a gate cannot write to its ledger at a chosen moment.
 func ledgerOutages() []*Scenario {
 	return []*Scenario{
 		revisionWithoutLedger(),
@@ -67,7 +67,7 @@ func (s *Stage) disturb(env core.Env, faults ...func()) {
 	s.audit.Disturbed = s.World.Now()
 }
 
-// cancelUntilAnswered repeats the cancel of a job until the gate responds.
+// cancelUntilAnswered tries up to five times to cancel a job, and fails the run if no try succeeds.
 func (s *Stage) cancelUntilAnswered(env core.Env, c *client.Client, job string) {
 	for range 5 {
 		if _, err := s.audit.Cancel(env, c, job, "by the script"); err == nil {

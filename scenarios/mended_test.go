@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Recorded choices lose their meaning as the code changes, so at the test level "long" and above, similar schedules run
-// too.
+// testdata/mended has the failure files of fixed bugs. Recorded choices lose their meaning as the code changes, so at
+// the test level "long" and above, similar schedules run too.
 func TestMendedFailuresStayGone(t *testing.T) {
 	need.NoRaceDetector(t)
 	paths, err := filepath.Glob(filepath.Join("..", "testdata", "mended", "*.json"))

@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// This file has mild runs that the generator does not draw. In a mild run, faults must not change any job's result.
+// This file has mild runs that the generated scenarios do not cover. In a mild run, faults must not change any job's
+// result.
 
 // mildCase is a running job at 20 requests a second, and its client.
 type mildCase struct {
@@ -56,6 +57,7 @@ func (m mildCase) hold(from, to string, d time.Duration) {
 	m.World.Release(link)
 }
 
+// A full buffer raises the manager's backpressure level to REJECT, which delays the workers' entries.
 func TestRejectMovesNoRequestToAnotherWindow(t *testing.T) {
 	var fill float64
 	shape := Shape{Manager: func(_ *Stage, _ int, c *manager.Config) { c.ExtraFill = func() float64 { return fill } }}
@@ -73,6 +75,8 @@ func TestRejectMovesNoRequestToAnotherWindow(t *testing.T) {
 	})
 }
 
+// A gap replaces the pushes that the gate has dropped while its client was cut off. It must include the counts that
+// arrived late for their windows.
 func TestAGapHasTheLatestRevisionOfEachWindow(t *testing.T) {
 	mustCostNothing(t, Shape{Gate: func(c *gate.Config) { c.ReplayLog = 16 }}, 30*time.Second, func(m mildCase) {
 		m.audit.Mild = false // A gap has only the sum of its windows.

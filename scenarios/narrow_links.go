@@ -19,10 +19,12 @@ import (
 
 const (
 	megabit = 125_000 // bytes per second
-	// maxStartGap is how much later than the first worker another one may start: a broken connection costs one call.
+	// maxStartGap is how much later than the first worker another worker may start. It allows for one call that fails
+	// because its connection breaks.
 	maxStartGap = 7 * time.Second
 )
 
+// narrowLinks returns the scenario in which a large job is sent over links with little bandwidth.
 func narrowLinks() *Scenario {
 	return &Scenario{
 		ID: "narrow-links", Family: "mild faults", InWorld: true, Usual: true, realistic: true,

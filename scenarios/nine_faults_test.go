@@ -13,11 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 
-// The project began with nine faults, which were found by tracing another control plane by hand. demo.Faults maps each
-// to its scenario, its mutants and the invariants that they break. This file checks that map, fault by fault.
+// demo.Faults lists nine faults that were found in the control plane of another load tester. It maps each fault to its
+// scenario, its mutants and the invariants that they break. This test checks that map, fault by fault.
 //
-// That the real code passes each scenario is checked by TestScenarios. That each mutant fails needs a build: the first
-// one of each fault is run by `windtunnel demo all`, and all of them by `go run ./sim/mutate/mutants`.
+// TestScenarios checks that the real code passes each scenario. Checking that a mutant fails needs a build: `windtunnel
+// demo all` runs the first mutant of each fault, and `go run ./sim/mutate/mutants` runs all mutants.
 func TestNineFaults(t *testing.T) {
 	mutants, err := mutate.Load("../testdata/mutants")
 	require.NoError(t, err)

@@ -25,7 +25,9 @@ type move struct {
 	fault  faultName
 }
 
+// drawOpening draws the moves with which a run begins. Three of four runs have none.
 func (r *settlingRun) drawOpening() []move {
+	// usual and late are delays. replyTo, followed by a method, is the name that MessageKinds gives to a reply.
 	const usual, late, replyTo = time.Millisecond, quickTimeout * 4 / 5, "frame 2 of "
 	if !check.Draw(r.Run, "it has an opening", false, false, false, true) {
 		return nil

@@ -31,20 +31,21 @@ type operation struct {
 	Pause   time.Duration
 }
 
-var deeds = []string{"submit", "submit", "status", "subscribe", "cut", "close"}
+// operationKinds has the values of operation.Do. "submit" is listed twice, to be drawn more often.
+var operationKinds = []string{"submit", "submit", "status", "subscribe", "cut", "close"}
 
 func drawOperation(t *rapid.T) operation {
 	return operation{
-		Do:      rapid.SampledFrom(deeds).Draw(t, "do"),
+		Do:      rapid.SampledFrom(operationKinds).Draw(t, "do"),
 		Key:     rapid.IntRange(0, 1).Draw(t, "key"),
 		Payload: rapid.SampledFrom([]int{0, 0, 0, 1}).Draw(t, "payload"),
 		Pause:   time.Duration(rapid.IntRange(0, 400).Draw(t, "pause in ms")) * time.Millisecond,
 	}
 }
 
-// TestWhateverClientsDoOneKeyIsOneJob has rapid draw what two clients do, and compares the answers with a model
-// of keys, while all invariants are on.
-func TestWhateverClientsDoOneKeyIsOneJob(t *testing.T) {
+// TestEachIdempotencyKeyHasOneJobWhateverClientsDo has rapid draw what two clients do, and compares the responses with
+// a model of idempotency keys, while all invariants are checked.
+func TestEachIdempotencyKeyHasOneJobWhateverClientsDo(t *testing.T) {
 	t.Parallel()
 	simtest.Rapid(t, func(rt *rapid.T, r *check.Run) {
 		lists := make([][]operation, 2)
@@ -68,8 +69,8 @@ func TestWhateverClientsDoOneKeyIsOneJob(t *testing.T) {
 	})
 }
 
-// keyModel is the model of keys: the first submission decides on the payload, and all others with the same
-// payload get the same job.
+// keyModel is the model of idempotency keys: the first submission with a key decides on the payload, and all later
+// submissions with the same key and payload get the same job.
 type keyModel struct {
 	jobs     map[int]string
 	payloads map[int]int
@@ -83,9 +84,9 @@ type user struct {
 	name     string
 	keys     *keyModel
 	sessions [2]*client.Session
-	closed   [2]bool
-	names    int
-	seen     [2]protocol.JobStatus
+	closed   [2]bool               // whether each session was closed
+	names    int                   // the number of subscription names used so far
+	seen     [2]protocol.JobStatus // the latest status of each job
 }
 
 func (u *user) work(list []operation) {

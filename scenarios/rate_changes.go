@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// rateChanges changes a job while its nodes die, or cannot reach each other.
+// rateChanges is a scenario in which a client changes the load of a job while nodes die, or cannot reach each other.
 func rateChanges() *Scenario {
 	return &Scenario{
 		ID: "rate-changes", Family: "changes of the load", InWorld: true,
@@ -43,6 +43,8 @@ func rateChanges() *Scenario {
 	}
 }
 
+// changeJob is the client's script. It submits a job, lowers its rate, pauses and resumes it, raises its rate, and
+// waits for its end.
 func (s *Stage) changeJob(env core.Env, c *client.Client) {
 	spec := s.job("j", 16, 20*time.Second)
 	spec.ResultWait = 30 * time.Second

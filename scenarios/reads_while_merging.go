@@ -13,8 +13,9 @@ import (
 // readsWhileMerging returns the scenarios in which statistics are read while they are merged.
 func readsWhileMerging() []*Scenario { return []*Scenario{secondReader()} }
 
-// secondReader finds the known bugs F5-* (see testdata/mutants). The workers of both datacenters report at the same
-// times, each report is one merge of two streams, one of each workflow, and the readers read all the time.
+// secondReader finds the mutants testdata/mutants/F5-*. The workers of both datacenters report at the same times. Each
+// report has one stream of each of the two workflows, and the gate must merge both in one step. Meanwhile, two clients
+// keep reading the job's statistics.
 func secondReader() *Scenario {
 	return &Scenario{
 		ID: "second-reader", Family: "merging",
@@ -43,7 +44,7 @@ func (s *Stage) twoWorkflows(name string) protocol.JobSpec {
 	return spec
 }
 
-// read finds a job by its key and reads its statistics until it is terminal.
+// read finds a job by its key, and reads its statistics until the job has ended. nth is the number of this reader.
 func (s *Stage) read(env core.Env, c *client.Client, nth int, spec protocol.JobSpec) {
 	job, err := s.audit.Register(env, c, spec)
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 
 const followFamily = "status and replay"
 
-// reconnectingClients returns the scenarios of pushes on their way to clients.
+// reconnectingClients returns the scenarios in which clients lose their connections, crash, or begin to follow a job
+// late.
 func reconnectingClients() []*Scenario {
 	return []*Scenario{brokenConnections(), clientDies(), clientResumes()}
 }
@@ -64,7 +65,7 @@ func brokenConnections() *Scenario {
 	}
 }
 
-// clientDies has clients crash and lose all their state; the next client needs only the key.
+// clientDies has clients crash and lose all their state. The next client needs only the job's idempotency key.
 func clientDies() *Scenario {
 	return &Scenario{
 		ID: "client-dies", Family: followFamily,

@@ -18,8 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// flawedPrograms each fail by one kind of choice. What a failure file says about that choice must keep its
-// meaning.
+// flawedPrograms are scenarios that each fail through one kind of choice. Released versions have recorded a failure
+// file for each, and the choices in those files must keep their meaning in later versions.
 var flawedPrograms = map[string]func(*check.Run){
 	"late-task": func(r *check.Run) {
 		w := r.World(sim.Config{})
@@ -73,7 +73,8 @@ var flawedPrograms = map[string]func(*check.Run){
 				begun += min(c.Injected, 1)
 			}
 		})
-		// Every kind of fault in the first released version, except FaultCore, which the client would not survive.
+		// 21 is the number of kinds of faults in the first released version, without FaultCore, which the client would
+		// not survive.
 		if begun == 21 {
 			r.Unreachable("every kind of fault is in one run", "at +%v", w.Now())
 		}
@@ -128,7 +129,8 @@ func writeSectors(env core.Env, disk core.Disk) error {
 	return err
 }
 
-// echoes has a client call a server 200 times, under every kind of fault unless c turns stalls off.
+// echoes has a client call an echo server 200 times, and passes each round-trip time and error to answered. It injects
+// every kind of fault, unless c turns off stalls (delays of tasks).
 func echoes(r *check.Run, c sim.Config, answered func(*sim.World, time.Duration, error)) *sim.World {
 	w := r.World(c)
 	server := w.AddNode("server", func(env core.Env) {

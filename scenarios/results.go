@@ -14,12 +14,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// results returns the scenarios of datacenters' results on their way into the aggregate.
+// results returns the scenarios in which the results of datacenters are duplicated or late when the gate aggregates
+// them.
 func results() []*Scenario { return []*Scenario{resultsTwice(), lateDatacenter()} }
 
 // resultsTwice finds the known bugs F8-* (see testdata/mutants). Results are delayed, or their replies are lost with
-// their connections, so that managers resend them. The forger repeats what managers sent, unchanged or with another
-// worker's name in it, before or after the original.
+// their connections, so that managers resend them. An extra node, the forger, repeats what managers sent, unchanged or
+// with another worker's name in it, before or after the original.
 func resultsTwice() *Scenario {
 	return &Scenario{
 		ID: "results-twice", Family: "results",

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// act does what the user does in another terminal, or by Ctrl-C.
+// act performs a planned action of the simulated user while `windtunnel run` runs: a command in another terminal, or
+// Ctrl-C.
 func (u *userRun) act(env core.Env, a plannedAction) {
 	a.at = u.World.Now()
 	u.acted = append(u.acted, a)
@@ -42,12 +43,14 @@ func (u *userRun) act(env core.Env, a plannedAction) {
 	}
 }
 
+// recordStop records that the user has stopped or paused a job's load. derive then updates what the invariants expect.
 func (u *userRun) recordStop(s invariant.Stop) {
 	u.history.stops = append(u.history.stops, s)
 	u.derive()
 }
 
-// during records the time of a call, which has effects until some time after its response.
+// during runs call, and appends to periods the period in which the call may have effects. The parameter after says how
+// long these effects may last beyond the call's response.
 func (u *userRun) during(periods *[]invariant.Period, after time.Duration, call func()) {
 	i := len(*periods)
 	*periods = append(*periods, invariant.Period{From: u.World.Now(), Until: u.World.Now() + time.Hour})
@@ -57,7 +60,7 @@ func (u *userRun) during(periods *[]invariant.Period, after time.Duration, call 
 	u.derive()
 }
 
-// change is `windtunnel set`. The reference model judges the response.
+// change does what `windtunnel set` does. The reference model checks the gate's response.
 func (u *userRun) change(env core.Env, c protocol.Change) (isConfirmed bool) {
 	c.Job = u.job
 	u.during(&u.history.changes, 2*time.Second, func() {
@@ -67,7 +70,7 @@ func (u *userRun) change(env core.Env, c protocol.Change) (isConfirmed bool) {
 	return isConfirmed
 }
 
-// cancel is `windtunnel cancel`. The user repeats it only if it fails during an outage of the network.
+// cancel does what `windtunnel cancel` does. The user repeats it only if it fails during an outage of the network.
 func (u *userRun) cancel(env core.Env, c *client.Client, job string) {
 	u.recordStop(invariant.Stop{Job: job, At: u.World.Now()})
 	for !u.audit.Ended(job) {

@@ -14,7 +14,8 @@ func pair[T feature | userAction | faultName](with T, class faultName) string {
 	return string(with) + " met " + string(class)
 }
 
-// pairedFeatures returns the features that can be combined with every class of faults.
+// pairedFeatures returns the features (properties of a cluster, a job or a user that a run may draw) that can be
+// combined with every class of faults.
 func pairedFeatures() []feature {
 	all := append(features(), feature(coldStart), feature(deadStep), feature(strictDelay))
 	return slices.DeleteFunc(all, func(f feature) bool { return f == noLedger })
@@ -57,14 +58,14 @@ func (u *userRun) reachPairs() {
 			}
 		}
 	}
-	if u.audit.Mild {
+	if u.audit.Mild { // the run had only faults that must not change any job's result
 		u.Run.Reached(wasMild)
 	} else {
 		u.Run.Reached(exceededLimit)
 	}
 }
 
-// reachEnding records the coverage states of an ending.
+// reachEnding records the coverage states that describe how the user's load test has ended.
 func (u *userRun) reachEnding(end *outcome.Ending) {
 	isDecided := u.exitCode == exitcode.OK || u.exitCode == exitcode.Failed
 	for _, state := range []struct {

@@ -12,8 +12,8 @@ import (
 // interval is an outage: the time in which a fault has interrupted something.
 type interval struct {
 	invariant.Period
-	class      faultName
-	interrupts interruption
+	class      faultName    // the kind of the fault
+	interrupts interruption // the links and flows that it interrupts
 }
 
 // history is what has happened in a run of a job file.
@@ -24,7 +24,7 @@ type history struct {
 	outages    []interval         // in the order of their starts
 	jumps      []string           // the nodes whose wall clocks have jumped
 	waits      []invariant.Period // from the acceptance of each job until a worker has started it
-	dispatches []invariant.Period
+	dispatches []invariant.Period // the times in which the gate may be starting a workflow
 	starts     []invariant.Period // from the opening of each first attempt until its worker has accepted it
 	changes    []invariant.Period // from the request of a change until it takes effect
 	cancels    []invariant.Period // from the request of a cancellation until the gate has all measurements
@@ -45,7 +45,7 @@ func (h *history) dispatched(at time.Duration) {
 	h.dispatches = append(h.dispatches, invariant.Period{From: at, Until: at + 2*time.Second + h.transfer})
 }
 
-// recovery is how long the nodes may need to reconnect after any outage.
+// recovery is how long the nodes may need to reconnect after any outage, even if they have to try several peers.
 const recovery = (reconnect + detour) * time.Second
 
 // expected derives what must hold, following the manual's pages "Outages that cost nothing" and "Stopping the load". It
@@ -67,7 +67,7 @@ func (h *history) expected() invariant.Expected {
 	for _, p := range h.starts {
 		x.LateStart = max(x.LateStart, p.Until-p.From)
 	}
-	if misjudgesTime { // The plan may then be behind by the time of the suspensions.
+	if misjudgesTime { // The workers may then lag behind the plan by the length of the suspensions.
 		x.LateStart += h.outages[len(h.outages)-1].Until - h.outages[0].From
 	}
 	// The queue wait of a job is measured by the wall clocks of the gates that have owned the job.
@@ -88,7 +88,7 @@ func (h *history) expected() invariant.Expected {
 	}
 	isOfManager := func(o interval) bool { return o.class == restarts && o.interrupts&workerLink != 0 }
 	if h.gateClocksDiffer() && len(h.dispatches) > 1 && slices.ContainsFunc(h.outages, isOfManager) {
-		x.Holes, x.WholeAfter = true, 0 // A later workflow may get another time than the job has had.
+		x.Holes, x.WholeAfter = true, 0 // A later workflow may run on another gate's clock than the earlier ones.
 	}
 	x.Holes = x.Holes || x.MayLose
 	return x
@@ -118,7 +118,7 @@ func (h *history) episodes(gap time.Duration) (all []episode) {
 		case last < 0 || o.From >= all[last].until+gap:
 			all = append(all, episode{[]interval{o}, o.Until})
 		default:
-			if o.class == drops && o.From > all[last].until { // The drops return while a node reconnects.
+			if o.class == drops && o.From > all[last].until { // The packet loss begins again while a node reconnects.
 				o.Until += seconds(detour)
 			}
 			all[last] = episode{append(all[last].outages, o), max(all[last].until, o.Until)}
@@ -127,14 +127,15 @@ func (h *history) episodes(gap time.Duration) (all []episode) {
 	return all
 }
 
-// exceeds reports whether the outages have come closer to a limit than its margin allows. What one outage has
-// interrupted may stay interrupted until its episode ends: for example, a restarted manager does not respond to its
-// workers until it has a gate.
+// exceeds reports whether the outages have lasted longer than a limit, such as a timeout, minus the margin that
+// recovery needs. What one outage has interrupted may stay interrupted until its episode ends: for example, a restarted
+// manager does not respond to its workers until it has a gate.
 func (h *history) exceeds(l limit) bool {
 	var length time.Duration
 	for _, e := range h.episodes(seconds(l.margin)) {
 		reachedBy := l.reachedBy
-		// The gate waits for a straggler after one long silence of its datacenter, but not through further short ones.
+		// The gate waits for a slow worker's entries after one long silence of its datacenter, but not through further
+		// short silences.
 		if reachedBy == oneWorker && len(e.outages) > 1 {
 			reachedBy |= straggling
 			if e.count(workerLink) > 1 { // Between two such outages, some workers may get through and others not.
@@ -149,7 +150,7 @@ func (h *history) exceeds(l limit) bool {
 		if l.isOfDispatch() && !overlaps(h.dispatches, from, e.until+seconds(l.margin)) {
 			continue
 		}
-		if l.set == nil { // Several episodes may count together toward the other limits.
+		if l.set == nil { // Episodes add up only for the limits that the scenario configures itself.
 			length = 0
 		}
 		length += e.until - from
@@ -186,7 +187,7 @@ func (h *history) blocked() (periods []invariant.Period) {
 			case o.interrupts&clientLink != 0 && h.gaveUp:
 				until += follow.Unattended
 			case o.interrupts&workerLoss != 0:
-				until += seconds(limits()[1].value)
+				until += seconds(limits()[1].value) // the time until a silent worker is given up
 			}
 			periods = append(periods, invariant.Period{From: o.From, Until: until})
 		}
@@ -194,9 +195,9 @@ func (h *history) blocked() (periods []invariant.Period) {
 	return periods
 }
 
-// mayMisjudgeSuspension reports whether nodes may miss a suspension, or count it twice. They measure it by the clocks
-// of their peers, and a workflow takes its time from a heartbeat. So another suspension, a new gate and the start of a
-// workflow all confuse them.
+// mayMisjudgeSuspension reports whether nodes may miss a suspension (a machine sleeps, and its monotonic clock stops),
+// or count it twice. They measure it by the clocks of their peers, and a workflow takes its time from a heartbeat. So
+// another suspension, a new gate and the start of a workflow all confuse them.
 func (h *history) mayMisjudgeSuspension() bool {
 	for i, o := range h.outages {
 		if o.class != suspensions {

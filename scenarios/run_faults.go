@@ -67,16 +67,19 @@ const (
 	userSubmits    faultName = "a client submits a job"
 )
 
-// faultKind is a row of the table of faults. It says what the fault interrupts, but not what that may cost: see
-// history.expected.
+// faultKind is a row of the table of faults. It says what the fault interrupts, but not which results may then be lost
+// or late: see history.expected.
+//
+// A fault is either part of a plan, which is drawn before the run and gives it a fixed time, or it is aimed: a message
+// or a function call of the run triggers it.
 type faultKind struct {
-	name, class faultName // a kind without a class is only aimed at a message or call, and is never drawn for a plan
+	name, class faultName // a kind without a class is only ever aimed, and never drawn for a plan
 	interrupts  interruption
 	inject      func(*injection) // begins the fault, and schedules its end
 
 	needsLedger, needsGates bool
 	movesClock              bool // the fault needs fault.clock
-	isWhole                 bool // the fault cannot be split into pieces
+	isWhole                 bool // the fault is never intermittent: it ignores fault.pieces
 }
 
 func (k faultKind) String() string { return string(k.name) }
@@ -87,10 +90,10 @@ func (k faultKind) is(name faultName) bool { return k.name == name || k.class ==
 type fault struct {
 	faultKind
 	at, lasts  time.Duration
-	near       place // the fault is on the path from this worker to the client
-	isReversed bool  // a fault of one direction of a link affects the direction toward the client
-	clock      wrongClock
-	pieces     []float64     // the shares of lasts at which the fault pauses
+	near       place         // the fault is on the path from this worker to the client
+	isReversed bool          // a fault of one direction of a link affects the direction toward the client
+	clock      wrongClock    // for a fault that moves a clock: the node, and by how much
+	pieces     []float64     // for an intermittent fault, the fractions of lasts at which it pauses
 	gap        time.Duration // for how long it pauses; 0: until the recovery has begun
 }
 
@@ -113,7 +116,7 @@ func (f fault) outage(from time.Duration, shape topo.Shape) interval {
 	return interval{invariant.Period{From: from, Until: from + lasts}, f.class, interrupts}
 }
 
-// pathNode is a node on the path of a fault, with what is interrupted if the node pauses.
+// pathNode is a node on the path from a fault's worker to the client, with what is interrupted if the node pauses.
 type pathNode struct {
 	role       string
 	interrupts interruption
@@ -161,8 +164,8 @@ func faultNamed(name faultName) faultKind {
 	return kinds[slices.IndexFunc(kinds, func(k faultKind) bool { return k.name == name })]
 }
 
-// aimedOnlyFaults returns the faults that need a message or a generated client, or whose cost history.expected does not
-// know.
+// aimedOnlyFaults returns the faults that no plan has. They need a triggering message or the client of a generated
+// scenario, or history.expected does not know their consequences.
 func aimedOnlyFaults() []faultKind {
 	acts := func(actions ...action) func(*injection) {
 		return func(i *injection) { i.generated.actNow(i.label(), actions...) }
@@ -219,7 +222,7 @@ func processFaults() (all []faultKind) {
 	return all
 }
 
-// restartFaults returns the faults in which a process ends, and another one takes its place.
+// restartFaults returns the faults in which a process ends, and another process takes its place.
 func restartFaults() (all []faultKind) {
 	gate, manager, worker := pathNodes()
 	for _, n := range []pathNode{manager, gate, worker} {
@@ -259,7 +262,8 @@ func restartFaults() (all []faultKind) {
 	})
 }
 
-// fillManager sets the backpressure of the managers of a datacenter, or of all if the fault is aimed.
+// fillManager returns a fault that makes the managers of a datacenter seem full to a level from 0 to 1, which sets
+// their backpressure. If the fault is aimed, all managers reject entries instead.
 func fillManager(level float64) func(*injection) {
 	return func(i *injection) {
 		if g := i.generated; i.aimer != nil {
@@ -271,7 +275,7 @@ func fillManager(level float64) func(*injection) {
 	}
 }
 
-// faultsAtCalls delays and refuses the calls in a package.
+// faultsAtCalls returns a kind of fault that delays or refuses function calls in the package that path selects.
 func faultsAtCalls(name, path string, interrupts interruption) faultKind {
 	return faultKind{
 		name: faultName("calls in " + name + " are late or refused"), class: callFaults, interrupts: interrupts,

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// interruption is a bit set of the links and flows that a fault interrupts.
+// interruption is a bit set of the links and flows that a fault interrupts. Entries are the statistics that workers
+// report.
 type interruption uint16
 
 const (
@@ -40,11 +41,12 @@ type settings struct {
 	job     protocol.JobSpec
 }
 
-// limit is a configured duration, such as a timeout, that a long outage can exceed. value and margin are in seconds.
-// The manual's table "Outages that cost nothing" has the same margins.
+// limit is a configured duration, such as a timeout, that a long outage can exceed. An outage "costs" something if load
+// or measurements are lost. value and margin are in seconds. The manual's table "Outages that cost nothing" has the
+// same margins.
 type limit struct {
-	fields    string // the names of the limit's fields in settings, separated by spaces
-	reachedBy interruption
+	fields    string       // the names of the limit's fields in settings, separated by spaces
+	reachedBy interruption // the outages that count toward the limit
 	value     float64
 	// margin is how much of the limit the recovery needs. It is 0 for a limit that costs nothing when it is exceeded.
 	margin float64
@@ -55,7 +57,7 @@ type limit struct {
 
 func (l limit) String() string { return l.fields }
 
-// costsOnlySeries reports whether the totals stay exact when the limit is exceeded.
+// costsOnlySeries reports whether exceeding the limit leaves only gaps in the time series, while the totals stay exact.
 func (l limit) costsOnlySeries() bool {
 	return l.fields == "worker.Buffer" || l.fields == maximumAge().fields
 }
@@ -87,14 +89,15 @@ func (l limit) in(shape topo.Shape) limit {
 // wide is the value of a limit that no fault approaches.
 const wide = 600
 
-// maximumAge returns the limit gate.Windows.MaximumAge. The gate does not count the time in which a whole datacenter is
-// silent toward this limit, and half of the runs test that.
+// maximumAge returns the limit gate.Windows.MaximumAge, at its default. The gate does not count the time in which a
+// whole datacenter is silent toward this limit, so only the outage of a single worker reaches it.
 func maximumAge() limit {
 	return limit{"gate.Windows.MaximumAge", oneWorker, 5, redeliver,
 		func(s *settings, d time.Duration) { s.gate.Windows.MaximumAge = d }}
 }
 
-// shortStuck returns a value of the limit job.Stuck that only backpressure may exceed without cost.
+// shortStuck returns the limit job.Stuck, the time that a workflow may go without progress, with a short value. Only an
+// outage by backpressure may exceed that value without cost.
 func shortStuck() limit { return limit{"job.Stuck", workerLink | gateLink, 4, redeliver, setStuck} }
 
 // limits returns every limit that an outage can reach. A test requires a stated reason for each setting that is not in
@@ -138,7 +141,8 @@ func limits() []limit {
 
 func setStuck(s *settings, d time.Duration) { s.job.Stuck = d }
 
-// defaultLimits returns the limits of a cluster and a command that nobody has configured, for a job with some windows.
+// defaultLimits returns the limits of a cluster and a command that nobody has configured, for a job whose windows have
+// the given length.
 func defaultLimits(window time.Duration) []limit {
 	g, buffer := gate.DefaultConfig(), time.Duration(worker.DefaultConfig().Buffer)*window
 	return append(limits()[:4:4], maximumAge(),

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 )
 
-// notLimits has the settings that no preset approaches, grouped by the reason why not.
+// notLimits has the numeric settings that are not in limits(), because the outages of the scenarios never come near
+// them. The key is the reason why not.
 var notLimits = map[string]string{
 	"it says how often something happens": `gate.PushInterval gate.RetryFirst gate.RetryLongest gate.Windows.Size
 		manager.Heartbeat manager.RelayEvery manager.RetryMost worker.Heartbeat worker.RetryMost client.RetryMost`,
@@ -56,6 +57,7 @@ func numericFields(prefix string, of reflect.Type) (names []string) {
 	return names
 }
 
+// A limit without a set function keeps the default of its setting, so its value must equal that default.
 func TestFixedLimitsAreTheDefaults(t *testing.T) {
 	g, m, w, c := gate.DefaultConfig(), manager.DefaultConfig(), worker.DefaultConfig(), client.DefaultConfig()
 	defaults := map[string]time.Duration{

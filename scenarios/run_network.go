@@ -16,7 +16,7 @@ const (
 	newAddress     = 3 * time.Second // until the peers of a host that has returned look up its name
 )
 
-// setUpNetwork sets how far managers are from the other servers, and whether the gates share a name.
+// setUpNetwork sets the latency between the managers and the other servers, and whether the gates share a DNS name.
 func (u *userRun) setUpNetwork() {
 	for _, manager := range allManagers(u.Shape.Datacenters) {
 		for _, other := range u.audit.Shape.Servers() {
@@ -29,7 +29,8 @@ func (u *userRun) setUpNetwork() {
 	}
 }
 
-// setLoss configures both directions of a link. Large data has to cross a narrow link to the first worker.
+// setLoss sets the latency and the packet loss of both directions of a link. If the job has large data, it also limits
+// the bandwidth of the first worker's links.
 func (u *userRun) setLoss(l sim.Link, perMille int) {
 	const jitter = time.Millisecond / 2
 	config := sim.LinkConfig{Latency: sim.UniformLatency(u.plan.oneWay-jitter, u.plan.oneWay+jitter), Loss: perMille}
@@ -41,7 +42,7 @@ func (u *userRun) setLoss(l sim.Link, perMille int) {
 	}
 }
 
-// linkFaults returns the faults of each link between a worker and the client.
+// linkFaults returns the faults of each link on the path from a worker to the client.
 func linkFaults() (all []faultKind) {
 	for _, l := range []struct {
 		ends       string
@@ -80,7 +81,7 @@ func linkFaults() (all []faultKind) {
 	})
 }
 
-// hostFaults returns the faults of addresses and names.
+// hostFaults returns the faults in which a node moves to another address, or DNS lookups fail.
 func hostFaults() (all []faultKind) {
 	gate, manager, _ := pathNodes()
 	for _, n := range []pathNode{manager, gate} {
@@ -108,6 +109,7 @@ func hostFaults() (all []faultKind) {
 	})
 }
 
+// directed returns the link between two nodes, in the direction that was drawn for the fault.
 func (i *injection) directed(from, to string) sim.Link {
 	if i.isReversed {
 		return sim.Link{From: to, To: from}
@@ -115,14 +117,16 @@ func (i *injection) directed(from, to string) sim.Link {
 	return sim.Link{From: from, To: to}
 }
 
-// leaveDeadConnections injects a fault that is never healed, unless it is to last less than deadConnection.
+// leaveDeadConnections calls begin, which starts a fault that is never healed. The nodes need deadConnection to recover
+// from it, so the fault is skipped if its planned duration is shorter.
 func (i *injection) leaveDeadConnections(begin func()) {
 	if i.lasts >= deadConnection {
 		begin()
 	}
 }
 
-// partition ends all partitions together, because a World cannot end one alone.
+// partition partitions a link. The network is healed only when the last partition of the run is over, because a World
+// cannot end a single partition.
 func (i *injection) partition(begin func(from, to []string), l sim.Link) {
 	i.user.partitions++
 	i.lasting(func() { begin([]string{l.From}, []string{l.To}) }, func() {
@@ -133,7 +137,8 @@ func (i *injection) partition(begin func(from, to []string), l sim.Link) {
 	})
 }
 
-// returnLast keeps all entries of a datacenter from the gates, and one worker's for a second longer.
+// returnLast stalls the links from a datacenter's managers to the gates. If the fault is long enough, it also stalls
+// the link from one worker to its manager for a second longer, so that worker's statistics arrive last.
 func (i *injection) returnLast() {
 	if i.lasts > i.audit.Gate.Windows.LiveWithin {
 		i.holdFor(i.lasts+time.Second, func() {}, sim.Link{From: i.worker, To: i.manager})

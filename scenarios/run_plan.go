@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// runPlan is all that happens in one `windtunnel run`.
+// runPlan is the randomly drawn plan of one simulated `windtunnel run`: the cluster, the job, its target, the faults,
+// and the user's actions.
 type runPlan struct {
 	has    map[feature]bool
 	shape  topo.Shape
@@ -22,9 +23,9 @@ type runPlan struct {
 
 	file    *generate.JobFile
 	target  *harness.Service
-	otherAt time.Duration // when the other job is submitted, after the user's; may be negative
+	otherAt time.Duration // when a second job is submitted, after the user's job; may be negative
 
-	near   limit   // the limit that the first fault approaches, if any
+	near   limit   // A limit is a configured duration, such as a timeout, that an outage can exceed.
 	limits []limit // the limits that are in force
 
 	anchor  anchor // the moment from which the times of faults and actions count
@@ -50,8 +51,9 @@ const (
 	twin           feature = "parallel workflows"
 	largeData      feature = "large data"
 	otherJob       feature = "another job"
-	blockedOutput  feature = "blocked output"
-	firstLogin     feature = "a workflow that logs in" // only if Widen draws the job file
+	blockedOutput  feature = "blocked output" // each message that the command prints blocks it for 20 s
+	// Only in a job file with arbitrary keys; see generate.JobFile.Widen.
+	firstLogin feature = "a workflow that logs in"
 )
 
 func features() []feature {
@@ -93,7 +95,7 @@ type wrongClock struct {
 type planner struct {
 	*runPlan
 	run    *check.Run
-	preset preset
+	preset preset // the values and probabilities from which the plan is drawn
 }
 
 func drawPlan(run *check.Run, from preset) *runPlan {
@@ -146,6 +148,7 @@ func (p planner) drawCluster() {
 	}
 	has[noLedger] = has[noLedger] && !has[standbyGates]
 	has[spareCores] = has[spareCores] || has[twin]
+	// An outage of a single worker needs another worker in the same datacenter.
 	has[oneWorkerEach] = has[oneWorkerEach] && p.near.reachedBy != oneWorker
 	p.shape = topo.Shape{
 		Datacenters: count(twoDatacenters, 2, 1), Workers: count(oneWorkerEach, 1, 2), Standbys: count(standby, 1, 0),
@@ -257,13 +260,14 @@ func (p planner) drawTrouble() {
 	p.target.Trouble = t
 }
 
-// mayFailLogin reports whether the target may fail the workflow "login", so that no other one can start.
+// mayFailLogin reports whether the target may fail the workflow "login", so that no other workflow can start.
 func (p *runPlan) mayFailLogin() bool {
 	isStalled := slices.ContainsFunc(p.target.Stalls, func(s load.Stall) bool { return s.From == 0 && s.For > 0 })
 	return p.file.HasLogin && (isStalled || p.has[feature(troubled)] || p.has[feature(overloaded)])
 }
 
-// drawLimits lists the limits in force. A plan that approaches a limit also has a light job, which is cheap to run.
+// drawLimits lists the limits in force. If the first fault lasts about as long as a limit (near), the job also gets a
+// low rate, so that the run is cheap.
 func (p planner) drawLimits() {
 	f := p.file
 	if p.near.fields == "" {
@@ -271,7 +275,7 @@ func (p planner) drawLimits() {
 	} else {
 		f.Rate, f.Window = check.Draw(p.run, "the rate", 2, 5), seconds(check.Draw(p.run, "windows", 1, 1, 1, 0.25))
 		if p.near.fields == "job.Stuck" {
-			f.Window = time.Second / 4 // At BATCH, only every fourth window shows progress.
+			f.Window = time.Second / 4 // At the backpressure level BATCH, only every fourth window shows progress.
 		}
 		p.target.Latency = check.Draw(p.run, "latency", p.target.Latency, time.Second/3)
 		p.limits = append(slices.DeleteFunc(limits(), func(l limit) bool { return l.set != nil }), p.near)

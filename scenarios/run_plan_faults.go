@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Events with independent random times would seldom coincide. So only the first fault gets an independent time, and
-// further faults and the user's actions are timed relative to it.
+// This file draws the faults and the user's actions for a simulated `windtunnel run` (see runPlan). Events with
+// independent random times would seldom coincide. So only the first fault gets an independent time, and further faults
+// and the user's actions are timed relative to it.
 
 // aim is a moment relative to the first outage.
 type aim string
@@ -27,6 +28,7 @@ const (
 // maxClasses limits the number of fault classes in a run, so that faults of the same class also coincide.
 const maxClasses = 3
 
+// drawTime draws one of aims, and a time that fits it. label names the event in the run's choices.
 func (p planner) drawTime(label string, aims []aim) (aim, time.Duration) {
 	first := p.faults[0]
 	at, end := first.at, first.at+first.lasts
@@ -41,17 +43,17 @@ func (p planner) drawTime(label string, aims []aim) (aim, time.Duration) {
 	case inRecovery:
 		at = end + seconds(check.Draw(p.run, label+" follows the end after", 4, 0.3, 1, 2, 6))
 	case afterRecovery:
-		at = end + seconds(redeliver)
+		at = end + seconds(redeliver) // by then, buffered measurements have reached the gate
 	}
 	return where, max(at, 0)
 }
 
-// drawFaults draws the sequence of faults.
+// drawFaults draws the sequence of faults. In a harsh run, outages may last so long that load or measurements are lost.
 func (p planner) drawFaults() {
 	isHarsh := p.oneIn("outages may exceed their limits", p.preset.harshOdds)
 	switch {
-	case p.preset.isCalm:
-	case p.near.fields == "":
+	case p.preset.isCalm: // no faults
+	case p.near.fields == "": // the plan approaches no limit
 		p.drawFirstFault(isHarsh)
 	default:
 		p.approachLimit(isHarsh)
@@ -96,7 +98,8 @@ func (p planner) drawFirstFault(isHarsh bool) {
 	p.addFault("fault 1", f, p.preset.first, func(fault) bool { return true }, isHarsh)
 }
 
-// approachLimit draws a first fault that ends just in time for the limit p.near, or just too late.
+// approachLimit draws a first fault that ends just in time for the limit p.near, or just too late. A limit is a
+// configured duration, such as a timeout; see run_limits.go.
 func (p planner) approachLimit(isHarsh bool) {
 	length, aimsAt := p.near.value-p.near.margin, p.near.reachedBy
 	if p.near.margin == 0 || isHarsh {
@@ -108,7 +111,7 @@ func (p planner) approachLimit(isHarsh bool) {
 	case len(p.preset.lengths) > 0:
 		length = check.Draw(p.run, "fault 1 lasts", p.preset.lengths...)
 	case length <= 0 && aimsAt == oneWorker:
-		dead := limits()[1].in(p.shape)
+		dead := limits()[1].in(p.shape) // the time after which a worker counts as dead
 		length, aimsAt = dead.value-dead.margin, straggling
 	case length <= 0:
 		length, aimsAt = check.Draw(p.run, "fault 1 lasts", 24., 5, 10, 20), rejection
@@ -118,7 +121,7 @@ func (p planner) approachLimit(isHarsh bool) {
 	f.lasts, p.anchor = seconds(length), atSubmission
 	p.addFault("fault 1", f, p.preset.first, func(f fault) bool {
 		if f.resumesDrops() {
-			f.lasts -= seconds(detour)
+			f.lasts -= seconds(detour) // reconnecting takes this much longer
 		}
 		return f.interrupts&aimsAt != 0 && (isHarsh || p.costsNothing(f))
 	}, isHarsh)
@@ -141,11 +144,12 @@ func (p planner) drawPlace(label string) fault {
 	return f
 }
 
-// addFault draws the kind of f from those that names select and that the cluster can have, and adds f to the plan.
-// Unless the run is harsh, it shortens f until the outages cost nothing, or leaves it out.
+// addFault draws the kind of f, and adds f to the plan. It considers the kinds that are in names, that the cluster can
+// have, and that isWanted accepts. Unless the run is harsh, it shortens f until no load or measurement may be lost
+// (costsNothing), or leaves f out.
 func (p planner) addFault(label string, f fault, names []faultName, isWanted func(fault) bool, isHarsh bool) {
 	if len(names) == 0 {
-		// Only harsh runs, whose faults may cost results, lose workers.
+		// Workers are lost only in harsh runs, where results may be lost too; see canHave.
 		names = append(faultClasses(), workerLosses, workerLosses)
 	}
 	possible := slices.DeleteFunc(faultKinds(), func(k faultKind) bool {
@@ -173,9 +177,10 @@ func (p planner) addFault(label string, f fault, names []faultName, isWanted fun
 	}
 }
 
+// canHave reports whether a fault of kind k can be added to the plan.
 func (p planner) canHave(k faultKind, isHarsh bool) bool {
 	switch k.class {
-	case callFaults: // A World takes faults at call sites only once.
+	case callFaults: // A World allows only one injection of faults at call sites.
 		return !slices.Contains(p.classes(), callFaults)
 	case workerLosses:
 		return isHarsh
@@ -198,7 +203,7 @@ func (p *runPlan) classes() (all []faultName) {
 func (p planner) costsNothing(more fault) bool {
 	h := p.newHistory()
 	h.dispatched(0)
-	if p.has[sequel] {
+	if p.has[sequel] { // a second workflow starts when the first has ended
 		h.dispatched(p.file.Duration)
 	}
 	for _, f := range append(slices.Clip(p.faults), more) {

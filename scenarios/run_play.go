@@ -22,7 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// userRun executes a runPlan.
+// userRun executes a runPlan: it plays a user who runs one `windtunnel run`, and injects the plan's faults.
 type userRun struct {
 	*Stage
 	plan     *runPlan
@@ -34,11 +34,11 @@ type userRun struct {
 	client, otherClient *client.Client
 	exitCode            int
 	interrupt           context.CancelFunc
-	anchored            *core.Latch     // opens at the plan's anchor
-	anchorJobs          map[string]bool // the jobs that have reached that moment
+	anchored            *core.Latch     // opens at the anchor: the moment from which faults and actions are timed
+	anchorJobs          map[string]bool // the jobs that have reached their anchor
 	waitOf              map[string]int  // by job: its index in history.waits
 	openedAt            map[stats.Stream]time.Duration
-	acted               []plannedAction // with the World's times
+	acted               []plannedAction // the user's actions so far, with the World's times
 	entries             int             // the number of entries that the gate has applied
 
 	fill       [2]float64 // by datacenter: the backpressure fill that its managers read
@@ -48,7 +48,7 @@ type userRun struct {
 // prepareRun gives the cluster the shape and the settings of a plan.
 func (s *Stage) prepareRun(p *runPlan) {
 	set := p.settings()
-	set.gate.PushInterval = s.audit.Gate.PushInterval // see savings
+	set.gate.PushInterval = s.audit.Gate.PushInterval // keep the stage's interval, which may be longer to save CPU time
 	u := &userRun{
 		Stage: s, plan: p, settings: set, history: p.newHistory(),
 		anchorJobs: map[string]bool{}, waitOf: map[string]int{}, openedAt: map[stats.Stream]time.Duration{},
@@ -124,7 +124,8 @@ func (u *userRun) observe(o sim.Observation) {
 	}
 }
 
-// reachAnchor starts the faults and actions if they count from this moment of the user's job.
+// reachAnchor notes that a job has reached a moment. If it is the user's job and the plan's anchor, the timers of the
+// faults and actions start.
 func (u *userRun) reachAnchor(moment anchor, job string) {
 	if moment != u.plan.anchor || u.anchorJobs[job] {
 		return
@@ -137,8 +138,8 @@ func (u *userRun) reachAnchor(moment anchor, job string) {
 	}
 }
 
-// derive updates what the invariants require. An outage is recorded with its end when it begins, so the requirements
-// are never stricter than the final ones.
+// derive updates what the invariants require. An outage is recorded with its end when it begins, so the requirements in
+// mid-run are never stricter than the requirements at the end of the run.
 func (u *userRun) derive() {
 	u.expected = u.history.expected()
 	u.audit.Mild = !u.expected.Holes && !u.plan.mayFailLogin()
@@ -151,12 +152,13 @@ func (u *userRun) recordOutage(o interval) {
 	u.derive()
 }
 
-// awaitSubmission waits until the user submits the job. Nodes that are far apart register later.
+// awaitSubmission waits until the time at which the user submits the job, plus after. The wait grows with the network's
+// latency, because the nodes then take longer to register.
 func (u *userRun) awaitSubmission(env core.Env, after time.Duration) {
 	u.sleep(env, u.plan.idle+20*u.plan.oneWay+max(-u.plan.otherAt, 0)+after)
 }
 
-// spec returns the job of the plan's file, and how it is judged.
+// spec returns the job of the plan's job file, and the criteria by which its result is judged.
 func (u *userRun) spec() (protocol.JobSpec, criteria.Criteria) {
 	spec, thresholds := u.plan.file.Job()
 	limited := &u.settings.job

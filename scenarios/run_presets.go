@@ -11,7 +11,8 @@ import (
 
 // The scenarios of this file are runs of `windtunnel run`, from a job file to an exit code. One generator makes them
 // all: drawPlan draws a runPlan, userRun plays it, and history.expected derives what must hold from what has happened.
-// A scenario is only a list of presets, which make some situations likely.
+// A scenario is only a list of presets, which make some situations likely. Among the features of a plan, a sequel is a
+// workflow that depends on another workflow, and a twin is a workflow that runs in parallel.
 
 // preset says what a plan is drawn from. A value that a list repeats is likelier, and an empty list means the default.
 // All times are in seconds.
@@ -25,22 +26,25 @@ type preset struct {
 	// twinWaits is when the load of a parallel workflow begins, in a job file with arbitrary keys. It is at most the
 	// duration.
 	twinWaits []float64
-	targets   []target
+	targets   []target    // the behaviors of the system under load
 	isCalm    bool        // there is no fault
 	first     []faultName // the kinds or classes of the first fault
-	begins    []float64   // when the first fault begins, after the load; by default also near the start or the end
-	anchor    anchor      // of the faults; by default the start of the load, or any if the first fault begins at 0
-	lengths   []float64   // the lengths of the first fault
-	// near has the limits that the first fault may approach. All other limits are then widened. If near is empty, the
-	// cluster has its default limits.
+	// When the first fault begins, after the load's start; by default also near the start or the end.
+	begins []float64
+	// The moment from which the times of faults count; by default the start of the load, or any anchor if the first
+	// fault begins at 0.
+	anchor  anchor
+	lengths []float64 // the lengths of the first fault
+	// near has the limits, such as timeouts, that the first fault may approach. All other limits are then raised out of
+	// reach. If near is empty, the cluster has its default limits.
 	near       []limit
-	harshOdds  int         // one run in harshOdds has outages that are long enough to cost results; 0: never
-	further    []int       // the number of faults after the first
-	others     []faultName // the kinds or classes of the further faults
-	aims       []aim       // when the further faults begin, relative to the first
-	changes    []userAction
-	stops      []userAction
-	actionAims []aim
+	harshOdds  int          // one run in harshOdds has outages that are long enough to cost results; 0: never
+	further    []int        // the number of faults after the first
+	others     []faultName  // the kinds or classes of the further faults
+	aims       []aim        // when the further faults begin, relative to the first
+	changes    []userAction // what the user does to change the load
+	stops      []userAction // what the user does to end the job
+	actionAims []aim        // when the user acts, relative to the first fault
 }
 
 func (p preset) String() string { return p.name }
@@ -238,7 +242,7 @@ const (
 	exceededLimit = "a fault exceeded a limit"
 )
 
-// mildPreset returns a preset whose first outage ends just before one of some limits, or just after it.
+// mildPreset returns a preset whose first outage ends just before it reaches one of the limits in near, or just after.
 func mildPreset(near []limit, faults ...faultName) []preset {
 	return []preset{{
 		name: "mild", durations: []float64{32, 4, 16}, near: near, harshOdds: 5, first: faults, others: faults,

@@ -47,6 +47,8 @@ func historyOf(faults ...fault) history {
 	return h
 }
 
+// Each case names what is down, and for how long. An outage costs nothing, or leaves holes in the time series, or may
+// also leave the run without a verdict on its thresholds.
 func TestOutagesCostWhatTheManualSays(t *testing.T) {
 	const nothing, series, verdict = "nothing", "series", "verdict"
 	for name, c := range map[string]struct {
@@ -74,6 +76,7 @@ func TestOutagesCostWhatTheManualSays(t *testing.T) {
 	}
 }
 
+// A failing ledger does not delay requests to stop the load; a network stall does.
 func TestOnlyTheNetworkDelaysAStop(t *testing.T) {
 	h := historyOf(faultAt(ledgerFails, 5, 60))
 	require.Empty(t, h.expected().Blocked)
@@ -82,7 +85,8 @@ func TestOnlyTheNetworkDelaysAStop(t *testing.T) {
 	require.Equal(t, []invariant.Period{{From: 5 * time.Second, Until: 17 * time.Second}}, h.expected().Blocked)
 }
 
-// plannedRun returns a scenario that plays the plainest plan of a duration after a change. It stores the run in u.
+// plannedRun returns a scenario of one `windtunnel run` with a load of duration seconds. Its plan has the default for
+// every choice, and is then modified by change. It stores the run in u.
 func plannedRun(duration float64, change func(*runPlan), u **userRun) *Scenario {
 	sc := (&Scenario{Family: generatedFamily}).drawnFrom(nil)
 	sc.Family, sc.Vary = "", func(s *Stage) {
@@ -111,13 +115,14 @@ func mustPlayPlan(t *testing.T, duration float64, change func(*runPlan)) (exitCo
 	isOK := t.Run("plan", func(t *testing.T) {
 		simtest.ExhaustWith(t, simtest.ExhaustOptions{Most: 1, Partial: true}, plannedRun(duration, change, &u).Play)
 	})
-	if !isOK || u == nil { // A replay of another plan of the test leaves this one out.
+	if !isOK || u == nil { // The test replays the failure of another plan, so this plan has not run.
 		t.SkipNow()
 	}
 	return u.exitCode
 }
 
-// A request in flight was not sent late, so only the worker's own check reveals that it has met a stall.
+// A request that is in flight while its worker stalls looks slow, but was sent on time. So only the worker's own
+// detection of stalls can keep it from failing the threshold.
 func TestAShortStallOfAWorkerIsNotBlamedOnTheTarget(t *testing.T) {
 	for _, model := range []generate.Model{generate.ConstantRate, generate.BusyUsers} {
 		codes := map[int]int{}
@@ -134,6 +139,7 @@ func TestAShortStallOfAWorkerIsNotBlamedOnTheTarget(t *testing.T) {
 	}
 }
 
+// In these tests, exit code 4 is exitcode.Incomplete: the run has no verdict.
 func TestALateStartFailsNoHealthyTarget(t *testing.T) {
 	require.Equal(t, 4, mustPlayPlan(t, 60, func(p *runPlan) {
 		p.anchor, p.faults = atOpening, []fault{faultAt(gateStall, 0, 70)}
@@ -191,7 +197,8 @@ func TestAReportListsTheFaultsOfAScript(t *testing.T) {
 	require.Contains(t, text, "the backpressure level of this worker is REJECT")
 }
 
-// The gate's clock lacks the suspension, and only the manager knows how much of the plan has passed.
+// The gate's monotonic clock stands still while the gate is suspended, so only the manager knows how much of the plan
+// has passed.
 func TestASuccessorRepeatsNoLoadAfterASuspensionOfTheGate(t *testing.T) {
 	for seed := range uint64(4) {
 		o, _ := playPlan(check.Settings{Chooser: choice.NewSeeded(seed)}, 30, func(p *runPlan) {
@@ -201,7 +208,7 @@ func TestASuccessorRepeatsNoLoadAfterASuspensionOfTheGate(t *testing.T) {
 	}
 }
 
-// The only worker that sees the target fail is given up, and then reports what it has sent.
+// The only worker that sees the target fail is declared lost, and then reports what it has sent.
 func TestARunHasNoVerdictIfItsStatisticsLackReportedResponses(t *testing.T) {
 	require.Equal(t, 4, mustPlayPlan(t, 4, func(p *runPlan) {
 		p.target.Stalls = []load.Stall{{For: time.Hour}}

@@ -21,7 +21,7 @@ const endsWhenReplaced = 15 * time.Second
 // otherManager is the node of a manager that a script starts beside the first one.
 const otherManager = "m-other"
 
-// knowsOtherManager gives a worker both addresses, because either manager may lead in the end.
+// knowsOtherManager gives a worker the address of the second manager too, because either manager may lead in the end.
 func knowsOtherManager(s *Stage, c *worker.Config) {
 	c.Standbys = []core.Address{core.Address(s.Host.Address(otherManager))}
 }

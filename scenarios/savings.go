@@ -26,10 +26,10 @@ const (
 	fullRate                           // jobs have half their rate
 	fastHeartbeats                     // heartbeats come every 2 s instead of every second
 	fullSize                           // a scenario with many nodes, jobs or small windows has fewer
-	allCauses                          // the causes of callbacks are not traced
+	allCauses                          // the trace omits which event has caused each callback
 
 	allSavings = allCauses<<1 - 1
-	fullPace   = fineWindows | fullRate | fastHeartbeats
+	fullPace   = fineWindows | fullRate | fastHeartbeats // the parts that set how often things happen
 )
 
 // String names the parts in the set. A failure report uses it to show which parts the run has kept.
@@ -48,7 +48,7 @@ func (sc *Scenario) possibleSavings() savings {
 	}
 	switch {
 	case sc.Family == generatedFamily: // the scenario draws its own rates and times
-	case sc.Usual: // the scenario depends on the usual constants
+	case sc.Usual: // the scenario depends on the default constants
 		possible &^= fineWindows
 	case sc.Vary != nil, len(sc.Shape.Engines) > 0: // the scenario's engines may count requests
 	case sc.Shape.Manager != nil: // the scenario sets its own manager timeouts
@@ -65,8 +65,9 @@ func (s *Stage) drawSavings(sc *Scenario) {
 	if sc.saves == 0 {
 		return
 	}
-	// All scenarios of a search get the same seeds. So the position of the exceptions in kept depends on the scenario's
-	// ID, or all scenarios would run in full under the same seeds.
+	// A run draws one element of kept, the parts that it keeps. All but seven elements, the exceptions, are empty. All
+	// scenarios of a search get the same seeds. So the position of the exceptions depends on the scenario's ID, or all
+	// scenarios would run in full under the same seeds.
 	var kept [32]savings
 	exceptions := []savings{idleTail, fineWindows, fullRate, fastHeartbeats, fullSize, allCauses, allSavings}
 	copy(kept[1+choice.HashString(0, sc.ID)%uint64(len(kept)-len(exceptions)):], exceptions)
@@ -129,11 +130,12 @@ const removalWait = invariant.Retention + 6*time.Second
 // waitForRemoval waits until the cluster has removed all state of ended jobs, for at most removalWait.
 func (s *Stage) waitForRemoval(env core.Env) { s.waitForRest(env, removalWait) }
 
-// waitForStrays is waitForRemoval after a job's end may have been lost. Load that still runs after this is stray.
+// waitForStrays is like waitForRemoval, but waits longer, because the message that ends a job may have been lost. Load
+// that still runs afterwards is stray: it should have stopped.
 func (s *Stage) waitForStrays(env core.Env) { s.waitForRest(env, s.audit.SettleTime()+removalWait) }
 
-// waitForRest waits for d, or in most runs until the cluster is at rest. A node that keeps a job, or works on it, keeps
-// the run going until an invariant fails.
+// waitForRest waits for d or, in most runs, only until the cluster is at rest: all nodes have removed their jobs. If a
+// node keeps a job, or works on it, the run continues until an invariant fails.
 func (s *Stage) waitForRest(env core.Env, d time.Duration) {
 	const poll = 250 * time.Millisecond
 	if !s.omits(idleTail) {

@@ -31,7 +31,9 @@ func runOneJob(sc Scenario, after func(*Stage)) explore.Outcome {
 	return check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, sc.Play)
 }
 
-func TestARunEndsAtRest(t *testing.T) {
+// A scenario's savings are the parts that its runs may leave out to save CPU time. Without the part idleTail, a run
+// ends as soon as the cluster is at rest.
+func TestARunWithoutTheIdleTailEndsOnceTheClusterIsIdle(t *testing.T) {
 	nothing := func(*Stage) {}
 	full, short := runOneJob(Scenario{}, nothing), runOneJob(Scenario{saves: idleTail}, nothing)
 	require.Nil(t, short.Failure)
@@ -67,7 +69,7 @@ func TestEachPartThatRunsMayLeaveOutIsKeptInSomeRuns(t *testing.T) {
 	}
 }
 
-func TestTheOnlyKindOfFaultIsEnabledInEveryRun(t *testing.T) {
+func TestAScenarioWithOneKindOfFaultEnablesItInEveryRun(t *testing.T) {
 	sc := gateRestartsInMidRun()
 	require.Len(t, sc.Faults, 1)
 	assert.True(t, sc.faults(newStage(nil, sc.Shape, nil)).NoSwarm)

@@ -19,19 +19,19 @@ import (
 // Scenario is a situation in which something may go wrong, and what must hold in it.
 type Scenario struct {
 	ID      string // used in test names and failure files
-	Family  string
+	Family  string // the group of related scenarios to which it belongs
 	Line    string // a description in one line
 	Shape   Shape
 	Faults  []sim.FaultKind // the kinds that are injected; a scenario without faults also runs over TCP
 	InWorld bool            // the scenario needs a World, for example for an engine that never returns
-	Usual   bool            // runs take no rare branches, or seldom in a generated scenario
+	Usual   bool            // the "usual" constants apply: no rare branches, or seldom in a generated scenario
 	// FaultsFrom and FaultsUntil limit when faults are injected; if both are zero, from 1 s to 20 s.
 	FaultsFrom, FaultsUntil time.Duration
 	Aim                     func(f *sim.Faults) // narrows the targets of faults
 	Vary                    func(s *Stage)      // draws what differs between runs, before any node boots
 	Invariants              []string            // the invariants that the scenario targets; all are always on
 	Sometimes               []string            // coverage states that a suite must reach in this scenario
-	Body                    func(s *Stage)
+	Body                    func(s *Stage)      // starts the workload, after the nodes have booted
 	// DataRaces has Play set sim.Config.DataRaces. It is false in the catalog.
 	DataRaces bool
 
@@ -41,7 +41,7 @@ type Scenario struct {
 	splitsAdoptions bool // in half of the runs, a manager adopts a job in one message for each workflow
 	// ignoresRules turns off core.Rules, which would fail the run before the scenario's symptom shows.
 	ignoresRules bool
-	needs        savings // the costly details, such as fine windows, that its bugs need and no run may leave out
+	needs        savings // the costly details, such as short windows, that its bugs need and no run may leave out
 	saves        savings // the details that most runs leave out to save time; none for a scenario outside the catalog
 }
 
@@ -62,6 +62,7 @@ type Shape struct {
 	// Gates is the number of gates that share a ledger, "g1" and so on; 0: one gate without peers.
 	Gates int
 
+	// These functions, if they are set, change the configuration of each node of their role.
 	Gate    func(c *gate.Config)
 	Manager func(s *Stage, datacenter int, c *manager.Config)
 	Worker  func(s *Stage, c *worker.Config)
@@ -78,8 +79,9 @@ type Engine struct {
 // workload, the faults and every invariant. Then the faults stop, the cluster must settle, and a new job must complete.
 func (sc *Scenario) Play(r *check.Run) {
 	config := sim.Config{Network: sim.NetworkConfig{Describe: rpc.Describe}, Rare: sc.ID}
-	config.WorkloadBound = 2 * seconds(wide) // A user may have to wait for a deadline of up to wide seconds.
-	// The model requires less of a run with rare branches, so generated scenarios take them less often.
+	config.WorkloadBound = 2 * seconds(wide) // A user may wait for a deadline, which is at most wide seconds.
+	// The model that predicts the result of a generated scenario requires less of a run with rare branches, so these
+	// scenarios take them less often.
 	isGenerated := sc.Family == generatedFamily
 	if sc.Usual && !(isGenerated && check.Draw(r, "rare branches may be taken", false, false, false, true)) {
 		config.Rare = ""
@@ -128,7 +130,7 @@ func (sc *Scenario) start(s *Stage) {
 	}
 	s.configure()
 	s.cluster.SplitsAdoptions = sc.splitsAdoptions && check.Draw(s.Run, "adoptions come in parts", false, true)
-	s.audit.Hold()
+	s.audit.Hold() // turns on all invariants
 	s.cluster.Boot()
 	sc.Body(s)
 }

@@ -47,7 +47,8 @@ func TestScenarios(t *testing.T) {
 		}
 		suite = append(suite, one)
 	}
-	// Some states are reached in one run of 70. Every change draws new schedules, and must not miss them by chance.
+	// Some states are reached in only one run of 70. Each change of the code draws new schedules, so Further is high
+	// enough that a suite does not miss these states by chance.
 	o := simtest.Options{Seeds: 3, Further: 1024, Rare: scenarios.RareBranches(), Probed: probed()}
 	if !isSet("sim.seeds") {
 		o.TwinEvery = need.Of(-1, 64) // At the level quick, TestRunsAreDeterministic checks determinism.
@@ -64,8 +65,8 @@ func searchDataRaces(t *testing.T) {
 	simtest.Budget(t, simtest.Options{Seeds: 1, TwinEvery: -1, Parallel: 1, Probed: probed()}, suite)
 }
 
-// probed returns Options.Probed. Only the nightly run probes the scenarios, because simvet checks their code on every
-// change.
+// probed returns Options.Probed, the number of seeds that are checked for real timers and stray goroutines. Only the
+// nightly run does that, because simvet checks the scenarios' code on every change.
 func probed() int { return need.AtFull(-1, 1) }
 
 // quickSeeds returns the number of schedules of each scenario at the level quick. A scenario gets enough schedules to
@@ -100,7 +101,7 @@ func quickSeeds(t *testing.T) map[string]int {
 	return seeds
 }
 
-// seedsFor returns the schedules of a scenario, given the scores of its mutants and the cost of a run.
+// seedsFor returns the number of schedules of a scenario, given the scores of its mutants and the cost of a run.
 func seedsFor(scores []mutate.Recorded, least, cost int) int {
 	const minGain, maxCost = 0.04, 48
 	survivors := func(schedules int) (expected float64) {
@@ -121,7 +122,8 @@ func seedsFor(scores []mutate.Recorded, least, cost int) int {
 	return n
 }
 
-// runCosts has the CPU time of a run, as a multiple of the usual one, for the slow scenarios with a hard mutant.
+// runCosts has the CPU time of a run, as a multiple of a typical run's time, for the slow scenarios with a mutant that
+// is hard to find.
 var runCosts = map[string]int{
 	"narrow-links": 10, "generated-interruptions": 4, "worker-cut-off": 3, "generated-stops": 3, "two-takers": 3,
 	"gate-and-manager-die": 2, "broken-connections": 2, "stale-level": 2, "gates-crash-in-takeover": 2,
@@ -175,9 +177,9 @@ func isSet(name string) (set bool) {
 	return set
 }
 
-func TestEveryScenarioSaysWhatItIs(t *testing.T) {
+func TestEveryScenarioHasACompleteDescription(t *testing.T) {
 	known := scenarios.InvariantNames()
-	var ids, leantOn []string
+	var ids, testedInvariants []string
 	for _, s := range scenarios.All() {
 		ids = append(ids, s.ID)
 		assert.NotEmpty(t, s.Family, s.ID)
@@ -185,11 +187,11 @@ func TestEveryScenarioSaysWhatItIs(t *testing.T) {
 		assert.NotEmpty(t, s.Sometimes, s.ID)
 		assert.NotEmpty(t, s.Invariants, s.ID)
 		assert.Subset(t, known, s.Invariants, s.ID)
-		leantOn = append(leantOn, s.Invariants...)
+		testedInvariants = append(testedInvariants, s.Invariants...)
 	}
 	assert.Subset(t, ids, slices.Collect(maps.Keys(moreSeeds)))
 	assert.Subset(t, ids, slices.Collect(maps.Keys(runCosts)))
 	unique := slices.Compact(slices.Sorted(slices.Values(ids)))
 	assert.Len(t, unique, len(ids), "two scenarios of one id")
-	assert.Subset(t, leantOn, known, "an invariant that no scenario was made for")
+	assert.Subset(t, testedInvariants, known, "an invariant that no scenario was made for")
 }

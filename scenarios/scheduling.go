@@ -120,6 +120,7 @@ func lateWorkerThenDependent() *Scenario {
 	}
 }
 
+// waitsWithASplit returns a scenario whose job is split between two datacenters, one of which is busy.
 func waitsWithASplit() *Scenario {
 	return &Scenario{
 		ID: "waits-with-a-split", Family: "capacity and core allocation", InWorld: true, Usual: true,
@@ -135,8 +136,9 @@ func waitsWithASplit() *Scenario {
 	}
 }
 
-// waitsAMoment has a job wait for 100 to 1200 ms, which covers the range from the margin of the job's deadline to the
-// gate's heartbeat interval. Generated jobs seldom wait in that range: their margins exceed a heartbeat.
+// waitsAMoment has a job wait for 100 to 1200 ms. That covers the range from the job's margin, the time by which its
+// deadline exceeds its load, to the gate's heartbeat interval. Generated jobs seldom wait in that range, because their
+// margins exceed a heartbeat interval.
 func waitsAMoment() *Scenario {
 	var waits []time.Duration
 	for wait := 100 * time.Millisecond; wait <= 1200*time.Millisecond; wait += 100 * time.Millisecond {

@@ -17,17 +17,17 @@ import (
 // facts are what the nodes of a script have noted.
 type facts struct {
 	noted         []noted
-	shown         int // number of facts that events has shown
-	looked        int // number of facts that run-until has checked
-	wanted        string
+	shown         int         // number of facts that events has shown
+	looked        int         // number of facts that run-until has checked
+	wanted        string      // the text that run-until waits for, or ""
 	matchedSignal core.Signal // wakes the script when the wanted fact was noted
-	matched       bool
+	matched       bool        // the wanted fact has been found
 }
 
 // noted is a fact in the form that scripts show.
 type noted struct {
 	text    string // "node text"
-	matters bool
+	matters bool   // the events command shows the fact by default
 }
 
 // incidental matches the numbers of pushes, windows and entries, which depend on when heartbeats are due.

@@ -201,7 +201,7 @@ func (s *script) showStatus(d *datadriven.TestData) (string, error) {
 	return text, nil
 }
 
-// ofResult returns a command that shows a part of a job's result, as its client has it.
+// ofResult returns a script command that shows a part of a job's final result, as the job's client has received it.
 func ofResult(show func(*protocol.JobResult) string) func(*script, *datadriven.TestData) (string, error) {
 	return func(s *script, d *datadriven.TestData) (string, error) {
 		j, err := s.job(d)
@@ -212,6 +212,7 @@ func ofResult(show func(*protocol.JobResult) string) func(*script, *datadriven.T
 	}
 }
 
+// showAccounting shows which categories the planned arrivals of a job have ended in, without their numbers.
 func showAccounting(final *protocol.JobResult) string {
 	sum := final.Books.Sum
 	var terms []string // The invariants check the numbers, which depend on when a heartbeat was due.

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// node returns the node that a command names.
+// node returns the node that a command names. This file has the commands with which a test script disturbs nodes and
+// the network.
 func (s *script) node(d *datadriven.TestData) (*sim.Node, error) {
 	name := words(d)
 	node := s.World.Node(name)
@@ -79,7 +80,7 @@ func (s *script) heal(*datadriven.TestData) (string, error) {
 	return "", nil
 }
 
-// press puts a manager under the pressure that results in a level: "pressure m-a REJECT".
+// press fills a manager's load gauge so far that the manager reaches a backpressure level: "pressure m-a REJECT".
 func (s *script) press(d *datadriven.TestData) (string, error) {
 	fills := map[string]float64{
 		backpressure.None.String(): 0, backpressure.Throttle.String(): 0.75,

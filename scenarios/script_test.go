@@ -41,6 +41,7 @@ func TestScripts(t *testing.T) {
 
 // A script fails if it breaks an invariant, even if its output is as expected.
 func TestScriptIsCheckedByTheInvariants(t *testing.T) {
+	// With twice, the script records the same change of a workflow's state twice, which breaks an invariant.
 	for name, twice := range map[string]bool{"honest": false, "lies": true} {
 		t.Run(name, func(t *testing.T) {
 			move := fact.WorkflowMoved{
@@ -72,10 +73,10 @@ type script struct {
 	env    core.Env
 	client *client.Client
 	jobs   []scriptJob
-	fills  map[string]float64 // by manager: the external pressure on it
-	facts  facts
-	cut    bool // some nodes cannot reach others
-	mild   bool // its jobs must have the same result as without its faults
+	fills  map[string]float64 // by manager: its Config.ExtraFill, 0 to 1, which the command pressure sets
+	facts  facts              // the events that the nodes have recorded
+	cut    bool               // some nodes cannot reach others
+	mild   bool               // the jobs must have the same results as without the script's faults
 }
 
 // verb is a command. It returns its output; empty output is shown as ok.
@@ -209,7 +210,8 @@ func (s *script) run(do verb, d *datadriven.TestData) string {
 	return strings.TrimRight(s.named(shown), "\n") + "\n"
 }
 
-// disturb updates, for invariants about durations, whether all nodes are up and can reach each other.
+// disturb records until when some node is down, paused or unreachable. The invariants that limit durations allow for
+// that time.
 func (s *script) disturb() {
 	disturbed := s.cut
 	for _, node := range s.World.Nodes() {
@@ -222,6 +224,7 @@ func (s *script) disturb() {
 	}
 }
 
+// muchLater stands for the end of an outage that still lasts.
 const muchLater = 1000 * time.Hour
 
 // words returns the arguments of a command as they are written.

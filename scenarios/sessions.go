@@ -110,6 +110,7 @@ func clientLeaves() *Scenario {
 	}
 }
 
+// longSession checks that a session's totals include the windows that it has had to drop.
 func longSession() *Scenario {
 	return &Scenario{
 		ID: "long-session", Family: sessionFamily, InWorld: true, Usual: true,
@@ -145,6 +146,8 @@ func gateForgetsAll() *Scenario {
 	}
 }
 
+// loseJobWithGate crashes a gate that has no ledger while a job runs. It checks that the client gets a partial result,
+// that the job's load stops, and that the next job completes.
 func (s *Stage) loseJobWithGate(env core.Env, c *client.Client) {
 	session := s.mustSubmit(env, c, s.job("lost", 10, time.Minute))
 	s.sleep(env, 2*time.Second)
@@ -165,6 +168,8 @@ func (s *Stage) loseJobWithGate(env core.Env, c *client.Client) {
 	s.mustComplete(env, c, []protocol.JobSpec{next})
 }
 
+// sessionIsRefused makes the gate's ledger fail for longer than the client's GateTimeout. The gate responds with Busy
+// meanwhile, so the client must keep waiting, and Session.Refusal must say why.
 func sessionIsRefused() *Scenario {
 	shape := durableShape()
 	shape.Client = func(c *client.Config) { c.Silence, c.GateTimeout = time.Second, 6*time.Second }

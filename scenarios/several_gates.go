@@ -24,7 +24,8 @@ func severalGates() []*Scenario {
 	}
 }
 
-// shortLease lets another gate take over soon, and keeps ended jobs until the last client is back.
+// shortLease configures a lease of 2 s, so that another gate takes over soon. It also keeps ended jobs for long enough
+// that a client which was cut off still gets its result.
 func shortLease(c *gate.Config) {
 	longMemory(c)
 	c.Lease = 2 * time.Second

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 )
 
-// Short timeouts of a datacenter: short enough for several lost workers and successors in one run.
+// These timeouts of a datacenter are so short that, within one run, several workers can be declared dead and have their
+// load taken over by other workers.
 const (
 	shortHeartbeat = 250 * time.Millisecond
 	shortDead      = 800 * time.Millisecond

@@ -67,6 +67,7 @@ func lastEntriesAreLost() *Scenario {
 		Invariants: []string{invariant.Reference, invariant.Conservation},
 		Sometimes:  []string{"a job was FAILED", "a job was COMPLETED"},
 		Body: func(s *Stage) {
+			// The manager relays the worker's entries to the gate on this link.
 			relays := sim.Link{From: topo.Manager(0), To: topo.Gate}
 			breaks := check.Draw(s.Run, "the connection to the gate breaks", false, false, true)
 			s.watch(func(o sim.Observation) {
@@ -83,6 +84,7 @@ func lastEntriesAreLost() *Scenario {
 				})
 			})
 			s.Client(0, func(env core.Env, c *client.Client) {
+				// The crash is scripted, so the invariants must be told until when it disturbs the cluster.
 				s.audit.Disturbed = 3 * time.Second
 				s.run(env, c, s.job("j", 10, time.Second))
 			})

@@ -20,7 +20,8 @@ import (
 
 const shutdownFamily = "graceful shutdown under load"
 
-// shutdown returns the scenarios of nodes whose shutdown is requested.
+// shutdown returns the scenarios of nodes whose shutdown is requested. In their names, a node that "leaves" shuts down
+// gracefully.
 func shutdown() []*Scenario {
 	return []*Scenario{
 		workerLeaves(), idleWorkerLeaves(), workerLeavesWithEntries(), gateLeaves(),
@@ -140,7 +141,8 @@ func workerLeavesWithEntries() *Scenario {
 	}
 }
 
-// gateLeaves shuts down the gate itself, once. No fault does that, since no job outlives its gate.
+// gateLeaves shuts down the gate once, from its script. The shutdown is not injected as a random fault, because this
+// gate has no ledger, so no job survives it.
 func gateLeaves() *Scenario {
 	return &Scenario{
 		ID: "gate-leaves", Family: shutdownFamily,

@@ -38,6 +38,8 @@ func serversDrain() *Scenario {
 	}
 }
 
+// drainServer submits a job, shuts down a worker, the manager or the gate while it runs, and stalls a link. It waits
+// for the job's end, and requires that the node exits soon afterwards.
 func (s *Stage) drainServer(env core.Env, c *client.Client) {
 	gate, manager, worker := topo.Gate, topo.Manager(0), topo.Worker(0, 0)
 	s.sleep(env, 2*time.Second)
@@ -109,6 +111,7 @@ type leavingClient struct {
 	calling int       // callbacks that have not returned
 }
 
+// play runs on the first client: it submits the job, boots the second client, and shuts that client down.
 func (l *leavingClient) play(env core.Env, c *client.Client) {
 	session := l.mustSubmit(env, c, l.job("j", 10, 2*time.Second))
 	l.Host.Boot(l.name, func(env core.Env) { l.follow(env, session.Job()) })
@@ -125,6 +128,7 @@ func (l *leavingClient) play(env core.Env, c *client.Client) {
 	l.await(env, session, longEnough)
 }
 
+// follow runs on the second client: it subscribes to the job with slow callbacks, and waits for the job's end.
 func (l *leavingClient) follow(env core.Env, job string) {
 	c, err := l.cluster.NewClient(env, l.name, 0)
 	if err != nil {
@@ -144,6 +148,7 @@ func (l *leavingClient) follow(env core.Env, job string) {
 	}
 }
 
+// lags reports whether a callback is running, or a subscription has not yet taken every push that has arrived.
 func (l *leavingClient) lags() bool { return l.calling > 0 || slices.Min(l.handed[:]) < l.arrived }
 
 func (l *leavingClient) observe(o sim.Observation) {

@@ -11,14 +11,15 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// slowReader is a subscription that cannot keep up with its session, and so gets gaps in place of some pushes. Pushes
-// and gaps together must still give it all counts, the latest state and the latest results.
+// slowReader is a subscription that cannot keep up with its session. In place of some pushes it gets gaps: summaries of
+// the pushes that were dropped. Pushes and gaps together must still give it all counts, the latest state and the latest
+// results.
 type slowReader struct {
 	*Stage
 	env       core.Env
 	session   *client.Session
-	windows   map[int64]protocol.WindowCounts
-	revisions map[string]uint64 // of the result of each workflow, and of the job under ""
+	windows   map[int64]protocol.WindowCounts // by the number of the window
+	revisions map[string]uint64               // each workflow's latest result; the job's is under ""
 	state     protocol.JobState
 	forgets   bool // some gap had only its push numbers, and no window counts
 }
@@ -61,7 +62,7 @@ func (r *slowReader) take(w protocol.WindowCounts) {
 // check waits until the queue of a closed session must be empty, and compares what has arrived with the session.
 func (r *slowReader) check() {
 	_ = r.env.Sleep(context.Background(), (slowQueue+2)*readerDelay)
-	books := r.session.Books()
+	books := r.session.Books() // what the session has accumulated from all pushes
 	revisions, windows := map[string]uint64{}, map[int64]protocol.WindowCounts{}
 	for name, result := range books.Result {
 		revisions[name] = result.Revision

@@ -31,14 +31,14 @@ type Stage struct {
 	audit   *invariant.Audit
 	cluster *harness.Cluster
 
-	holds      map[sim.Link]int       // the number of active holds of each link
+	holds      map[sim.Link]int       // the number of active stalls of each link
 	sharedJob  atomic.Pointer[string] // the id of a job that one client submits and others follow
 	mayHang    bool                   // a disk that fails may hang, and not only be full
-	saved      savings                // what this run leaves out
+	saved      savings                // the routine work that this run leaves out, to save CPU time
 	generated  *generatedRun          // set only in a generated scenario
 	incident   *incidentRun           // set only in the scenario of an incident
-	aim        func(f *sim.Faults)    // as Scenario.Aim, for a shape that was drawn
-	afterProbe func(core.Env)         // the last check of the run; may be nil
+	aim        func(f *sim.Faults)    // narrows the targets of faults, if the shape was drawn at random
+	afterProbe func(core.Env)         // runs at the very end, after the cluster was tested with a last job; may be nil
 	user       *userRun               // set only in the scenarios that begin with a job file
 }
 
@@ -52,7 +52,8 @@ type Host interface {
 	Address(name string) string
 }
 
-// Truth is what reached the target, as the engines' taps saw it: by stream, and by the worker process that sent it.
+// Truth is what really reached the target, as hooks in the load engines recorded it: by stream, and by the worker
+// process that sent it.
 type Truth = invariant.Truth
 
 // Executed is what one attempt really did.
@@ -74,7 +75,8 @@ func newSimulatedStage(r *check.Run, sc *Scenario, world *sim.World) *Stage {
 	return s
 }
 
-// configure passes the Shape on to the audit and the cluster. The Shape must not change afterwards.
+// configure passes the Shape on to the audit, which holds the invariants, and to the cluster. The Shape must not change
+// afterwards.
 func (s *Stage) configure() {
 	shape := &s.Shape
 	s.audit.Shape = topo.Shape{
@@ -135,7 +137,8 @@ func (s *Stage) waitForRegistration(env core.Env) { s.sleep(env, 500*time.Millis
 // sleep waits for d. An error means that the node has stopped, which also ends the script.
 func (s *Stage) sleep(env core.Env, d time.Duration) { _ = env.Sleep(env.Context(), d) }
 
-// job returns a specification over all datacenters, with up to rate arrivals a second for duration: see lighten.
+// job returns the specification of a job over all datacenters, with rate arrivals a second for duration. Stage.lighten
+// may lower the load, to save CPU time.
 func (s *Stage) job(name string, rate uint64, duration time.Duration) protocol.JobSpec {
 	spec := protocol.JobSpec{
 		Name: name,
@@ -173,7 +176,7 @@ func (s *Stage) submit(env core.Env, c *client.Client, spec protocol.JobSpec) (*
 	return session, nil
 }
 
-// attach lets a client that does not follow the job yet receive its pushes after a number.
+// attach lets a client that does not follow the job yet receive the pushes whose numbers are above after.
 func (s *Stage) attach(c *client.Client, job string, after uint64) *client.Session {
 	if after > 0 {
 		s.Run.Reached("a session began in the middle")
@@ -196,7 +199,7 @@ func (s *Stage) await(env core.Env, session *client.Session, bound time.Duration
 		s.Run.Unreachable(hasResult, "the result of job %s has arrived, and Wait returns the error: %v",
 			session.Job(), err)
 	case errors.Is(err, client.ErrNotFinished) && s.audit.Ended(session.Job()), errors.Is(err, client.ErrGateGone):
-		// The invariant "liveness" requires a fault that has kept the client away for long enough.
+		// The invariant "liveness" checks that a fault has kept the client away for long enough to justify this.
 	default:
 		s.Run.Errorf("no result of job %s within %v: %v", session.Job(), bound, err)
 	}
@@ -209,4 +212,5 @@ func (s *Stage) awaitCompleted(env core.Env, session *client.Session) {
 	s.await(env, session, longEnough)
 }
 
+// number formats an index as a number that counts from 1.
 func number(i int) string { return strconv.Itoa(i + 1) }

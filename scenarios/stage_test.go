@@ -16,8 +16,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// A scenario's history has what its clients do through the Stage, and what the gate does by itself.
-func TestStageKeepsAHistoryOfEveryKey(t *testing.T) {
+// A scenario's history has what its clients do through the Stage, and what the gate does by itself. So a made-up
+// response that accepts the cancellation of a completed job must fail the linearizability check.
+func TestStageChecksTheHistoryOfAJob(t *testing.T) {
 	for answer, good := range map[protocol.Cancelling]bool{
 		{State: protocol.JobCompleted}: true,
 		{Accepted: true}:               false,

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// standbyFamily is the family of the scenarios in which a datacenter has a standby manager that can take over.
 const standbyFamily = "standby managers"
 
 // withStandbys returns a cluster whose datacenters have two managers each. Its workers buffer unacknowledged
@@ -31,8 +32,8 @@ func onSlowDisk(s Shape) Shape {
 	return s
 }
 
-// withShortStandbys returns a cluster in which a standby leads, and workers are considered dead, after little more than
-// a second.
+// withShortStandbys is like withStandbys for one datacenter, but with short timeouts: a standby takes over, and a
+// silent worker counts as dead, after little more than a second.
 func withShortStandbys(workers int) Shape {
 	shape := withStandbys(1, workers)
 	shape.Worker = shortWorkerTimeouts
@@ -51,6 +52,7 @@ func allManagers(datacenters int) (names []string) {
 	return names
 }
 
+// clonedManagers has a leader and a standby that look the same to their peers, as two clones of one virtual machine do.
 func clonedManagers() *Scenario {
 	return &Scenario{
 		ID: "cloned-managers", Family: standbyFamily, InWorld: true, Usual: true, realistic: true,

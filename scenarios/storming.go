@@ -20,7 +20,8 @@ const stormFamily = "registration storms and reconnect floods"
 // storming returns the scenarios in which many nodes connect at once.
 func storming() []*Scenario { return []*Scenario{registrationStorm()} }
 
-// registrationStorm has real workers, but few of them get load: 900 attempts would add a second to each run.
+// registrationStorm boots all its workers, but gives load to only a few of them: 900 attempts would add a second to
+// each run.
 func registrationStorm() *Scenario {
 	return &Scenario{
 		ID: "registration-storm", Family: stormFamily,
@@ -29,7 +30,7 @@ func registrationStorm() *Scenario {
 		Shape: Shape{
 			Datacenters: 1, Workers: 900, Clients: 1, Cores: 1,
 			Manager: func(s *Stage, _ int, c *manager.Config) {
-				// the workers adopt this heartbeat
+				// Commands is the size of the manager's queue. The workers adopt this heartbeat interval.
 				c.Commands, c.Heartbeat = max(s.Shape.Workers/14, 16), 10*time.Second
 				c.Suspected, c.Dead = 30*time.Second, 30*time.Second
 			},
@@ -68,7 +69,8 @@ func registrationStorm() *Scenario {
 	}
 }
 
-// stormBound is when all workers must be registered, however often each was refused. Faults end after 1 s. From then
-// on the shortest queue accepts 16 workers at least every 100 ms, the longest time for which a task is late: 5.7 s for
-// all. A worker that was refused tries again within 2 s. The sum is below 9 s.
+// stormBound is the time by which all workers must be registered, however often each was refused. Faults end after 1 s.
+// From then on, even the manager's smallest command queue accepts 16 workers at least every 100 ms, which is the
+// longest time for which a task is late. That makes 5.7 s for 900 workers. A worker that was refused tries again within
+// 2 s. The sum is below 9 s.
 const stormBound = 10 * time.Second

@@ -16,10 +16,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// submission returns the scenarios of jobs on their way into the gate and out to the managers.
+// submission returns the scenarios that test how jobs are submitted to the gate, and dispatched to the managers.
 func submission() []*Scenario { return []*Scenario{sameKey(), dispatchAgain()} }
 
-// sameKey causes a storm of retries: every late or lost response leads to another attempt.
+// sameKey submits jobs under one idempotency key. It causes a storm of retries: every late or lost response leads to
+// another attempt.
 func sameKey() *Scenario {
 	return &Scenario{
 		ID: "same-key", Family: "idempotent submission and retry storms",

@@ -22,18 +22,19 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// impossible lists the events that can never happen during a call, keyed by the calling function and the callee.
+// impossible lists the events that can never happen during a call. A key is the calling function and the callee. The
+// events are the stop of the node, the cancellation of the call's context, and a timeout.
 var impossible = map[string][]intercept.Event{
 	// These calls run only after the node's stop. The client's context ends only after its Wait.
 	"client.leave Wait":    {intercept.Stop, intercept.Cancellation},
 	"gate.run Wait":        {intercept.Stop},
 	"gate.leave Sleep":     {intercept.Stop},
 	"gate.shutDownJobs Go": {intercept.Stop},
-	// A client that stops wakes these before its context ends.
+	// A client that stops wakes these calls before its context ends.
 	"client.subscribeLoop Wait": {intercept.Cancellation},
 	"client.awaitSilence Wait":  {intercept.Cancellation},
 	"client.run Wait":           {intercept.Cancellation},
-	// These use the connection of a caller, and never wait for another one.
+	// These calls use the connection of a caller, and never wait for a new connection.
 	"gate.Reply Notify":              {intercept.Cancellation, intercept.Timeout},
 	"manager.sendMarks Notify":       {intercept.Cancellation, intercept.Timeout},
 	"manager.findUnreachable Notify": {intercept.Cancellation, intercept.Timeout},
@@ -46,7 +47,9 @@ var impossible = map[string][]intercept.Event{
 	"gate.stopUnreadable Go": {intercept.Stop},
 }
 
-// The targets are read from the source, so a new method or a new blocking call fails this test until runs reach it.
+// Every message must be lost, delayed and duplicated in some run, and every blocking call of a role (gate, manager,
+// worker or client) must be interrupted by each event. These targets are read from the source, so a new method or a new
+// blocking call fails this test until runs reach it.
 func TestEveryMessageAndBlockingCallMeetsItsFaults(t *testing.T) {
 	need.Long(t)
 	loaded, err := packages.Load(&packages.Config{Mode: packages.LoadSyntax}, "../core/...")

@@ -22,9 +22,10 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// TestScenariosOverTCP runs scenarios on real nodes: the same bodies and the same invariants, except for
-// durations, on this machine's clock, scheduler and loopback interface. Runs are perturbed, so that no two are
-// alike. With -race it runs all that need no simulated fault, and otherwise one.
+// TestScenariosOverTCP runs scenarios on real nodes, with this machine's clock, scheduler and loopback interface. The
+// scenarios and invariants are the same as in the simulator, but durations are not checked. Short random delays make
+// each run different. With -race the test runs every scenario that needs no simulated fault, and otherwise only one
+// scenario.
 func TestScenariosOverTCP(t *testing.T) {
 	selected := slices.DeleteFunc(scenarios.All(), func(s *scenarios.Scenario) bool {
 		return !s.OverTCP() || !need.RaceDetector && s.ID != "two-takers"
@@ -57,15 +58,16 @@ func playOverTCP(t *testing.T, s *scenarios.Scenario) {
 	}
 }
 
-// machine is a host: each node has a transport of its own, on ports of the loopback interface.
+// machine implements scenarios.Host on the real machine: each node has its own transport, on ports of the loopback
+// interface.
 type machine struct {
 	run      *check.Run
-	perturb  uint64
+	perturb  uint64 // the seed of the random delays
 	workload sync.WaitGroup
 
 	mu    sync.Mutex
 	nodes map[string]*transport.Node
-	order []*transport.Node
+	order []*transport.Node // in the order of booting
 	ports map[string]string
 }
 

@@ -13,14 +13,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// windows returns the scenarios of windows on their way from the collector into pushes.
+// windows returns the scenarios that test how a gate takes statistics windows from its collector and pushes them to
+// clients.
 func windows() []*Scenario {
 	return []*Scenario{oneJobFails(), twoTakers()}
 }
 
-// oneJobFails finds the known bugs F1-* (see testdata/mutants). Whether the wide job's windows exceed the limit
-// depends on how its target's latencies spread, and on how many of its workers' entries have arrived when the window
-// is taken.
+// oneJobFails finds the mutants F1-* (see testdata/mutants). One job is "wide": its latencies spread widely, so its
+// windows are large. Whether they exceed the size limit of a push depends on that spread, and on how many entries have
+// arrived from its workers when the gate takes the window for a push.
 func oneJobFails() *Scenario {
 	return &Scenario{
 		ID: "one-job-fails", Family: "statistics windows",
@@ -56,8 +57,9 @@ func oneJobFails() *Scenario {
 
 func smallPushes(c *gate.Config) { c.PushBytes = 1024 }
 
-// twoTakers finds the known bugs F2-* (see testdata/mutants). Jobs are short and windows small, so that a job's end
-// often coincides with the push of its last windows. The gate is slow, so that the two interleave.
+// twoTakers finds the mutants F2-* (see testdata/mutants), in which the periodic push and the final flush both take the
+// same window. Jobs are short and windows small, so that a job's end often coincides with the push of its last windows.
+// The gate is slow, so that the flush and the push interleave.
 func twoTakers() *Scenario {
 	return &Scenario{
 		ID: "two-takers", Family: "statistics windows",

@@ -28,7 +28,8 @@ func shortTimeoutShape(workers int, cores uint32) Shape {
 	}
 }
 
-// oneJob returns a body that runs one job, and then waits until nothing of it may be left.
+// oneJob returns a scenario body that runs one job, and then waits until the cluster has removed the job's state.
+// change, unless it is nil, edits the job first.
 func oneJob(rate uint64, duration time.Duration, change func(*Stage, *protocol.JobSpec)) func(*Stage) {
 	return func(s *Stage) {
 		s.Client(0, func(env core.Env, c *client.Client) {
@@ -159,7 +160,9 @@ func sameNameTwice() *Scenario {
 				s.Host.Boot("w-other", func(env core.Env) {
 					s.cluster.RunWorker(env, 0, "w-other", topo.Worker(0, 0))
 				})
-				if s.World != nil { // as if both had one configuration: responses are routed by connection, not by name
+				// The two workers get one peer name, as if they had one configuration. Responses are routed by
+				// connection, not by name, so they must still reach the right worker.
+				if s.World != nil {
 					s.World.SetPeerName(s.World.Node("w-other"), topo.Worker(0, 0))
 				}
 				s.await(env, session, longEnough)
@@ -191,8 +194,8 @@ func workerDies() *Scenario {
 	}
 }
 
-// workerCutOff has workers that are up but unreachable. If that lasts for less than dead + grace, they continue;
-// if it lasts longer, they stop by themselves, and what they had counted is refused.
+// workerCutOff has workers that are up but unreachable. If that lasts for less than the timeouts Dead + Grace, they
+// continue. If it lasts longer, they stop by themselves, and their later reports are refused.
 func workerCutOff() *Scenario {
 	return &Scenario{
 		ID: "worker-cut-off", Family: "fencing and zombies",

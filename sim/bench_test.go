@@ -11,10 +11,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// The measured program has n tasks, each of which repeatedly sleeps for 1 to 1,000 microseconds. One
-// operation is one sleep: a timer, two choices (rank and stall), a step's event, and two task switches.
+// The measured program has n tasks, each of which repeatedly sleeps for 1 to 1,000 microseconds. One operation is one
+// sleep. It costs a timer, two choices (the task's order among simultaneous tasks, and whether it stalls), one trace
+// event, and two task switches.
 
-// naps is a cheap sequence of durations, the same for all compared programs.
+// naps is a cheap pseudo-random sequence of sleep durations, the same for all compared programs.
 type naps uint64
 
 func (s *naps) next() time.Duration {
@@ -22,10 +23,10 @@ func (s *naps) next() time.Duration {
 	return time.Duration(*s>>33%1000+1) * time.Microsecond
 }
 
-var crowds = []int{10, 100, 5000}
+var taskCounts = []int{10, 100, 5000}
 
 func BenchmarkTaskSwitch(b *testing.B) {
-	for _, n := range crowds {
+	for _, n := range taskCounts {
 		b.Run(fmt.Sprintf("tasks=%d", n), func(b *testing.B) { benchWorld(b, n) })
 	}
 }
@@ -51,7 +52,7 @@ func benchWorld(b *testing.B, n int) {
 	}
 }
 
-// bareHeap does the same pushes and pops with the standard library.
+// bareHeap is a baseline: it uses container/heap for the pushes and pops that the World's scheduler needs.
 type bareHeap []item
 
 func (h bareHeap) Len() int           { return len(h) }
@@ -104,7 +105,7 @@ func (h *plainHeap) pop() item {
 }
 
 func BenchmarkBareHeap(b *testing.B) {
-	for _, n := range crowds {
+	for _, n := range taskCounts {
 		b.Run(fmt.Sprintf("tasks=%d", n), func(b *testing.B) {
 			var h plainHeap
 			benchHeap(b, n, h.push, h.pop)
@@ -113,7 +114,7 @@ func BenchmarkBareHeap(b *testing.B) {
 }
 
 func BenchmarkContainerHeap(b *testing.B) {
-	for _, n := range crowds {
+	for _, n := range taskCounts {
 		b.Run(fmt.Sprintf("tasks=%d", n), func(b *testing.B) {
 			var h bareHeap
 			benchHeap(b, n, func(it item) { heap.Push(&h, it) }, func() item { return heap.Pop(&h).(item) })
@@ -136,7 +137,7 @@ func benchHeap(b *testing.B, n int, push func(item), pop func() item) {
 }
 
 func BenchmarkSynctest(b *testing.B) {
-	for _, n := range crowds {
+	for _, n := range taskCounts {
 		b.Run(fmt.Sprintf("tasks=%d", n), func(b *testing.B) {
 			program := func(*testing.T) { // it runs on the fake clock of synctest, so it must not touch b's timer
 				for i := range n {

@@ -9,12 +9,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// This file describes choices in words, for readers of a kept trace. It has no effect in a run that keeps none.
+// This file describes choices in words, for people who read a trace. It has no effect in a run that only hashes its
+// events, and does not keep them.
 
 // Choices returns the non-default choices of a run that keeps its trace, in the order in which they were made.
 func (w *World) Choices() []trace.Choice { return w.trace.Choices() }
 
-// describeChoice keeps a description of the latest choice of a stream, unless it got the default answer.
+// describeChoice records a description of the latest choice of a stream (a numbered sequence of choices, such as the
+// delays of one task), unless it got the default answer. lane names the task, link or node that the choice affects.
 func (w *World) describeChoice(s *choice.Stream, answer int, at time.Duration, lane, text string) {
 	if answer == 0 || s.Draws() == 0 {
 		return
@@ -25,7 +27,8 @@ func (w *World) describeChoice(s *choice.Stream, answer int, at time.Duration, l
 	})
 }
 
-// describeReady describes the rank and the stall that were drawn for a task that becomes ready, now or at its due time.
+// describeReady describes the two choices for a task that becomes ready, now or at its due time: its stall, by which it
+// is delayed, and its rank among the tasks that are ready at the same time.
 func (w *World) describeReady(t *task, stall time.Duration, rank uint16) {
 	at := w.now
 	if !t.woken {
@@ -54,7 +57,7 @@ func (l *link) describeChoice(s *choice.Stream, answer int, what string, p *pack
 	w.describeChoice(s, answer, w.now, lane, what)
 }
 
-// describeEpisodes describes everything that one kind of fault drew. All choices of one episode get the same
+// describeEpisodes describes all choices that were made for one kind of fault. All choices of one episode get the same
 // description, so that it can be printed once.
 func (d draws) describeEpisodes(episodes []*episode, strength int) {
 	w := d.world

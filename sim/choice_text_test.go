@@ -27,7 +27,8 @@ func TestEveryNonDefaultChoiceIsDescribedUnderItsKey(t *testing.T) {
 	}
 }
 
-// textOf returns the descriptions of the choices in a run with these non-default choices alone.
+// textOf returns the descriptions of the choices, by key, in a run whose only non-default choices are answers. The run
+// is tracedChatter of nemesis_test.go, in which all nodes send messages to each other.
 func textOf(t *testing.T, answers map[string]int, faults Faults) map[string]string {
 	t.Helper()
 	w := tracedChatter(choice.NewReplayer(answers, nil), faults)

@@ -82,7 +82,8 @@ func (e *env) Now() core.Instant {
 	return e.steady.read(e.world.now)
 }
 
-// countDrift counts a reading or a timer of the monotonic clock, if that clock drifts.
+// countDrift counts a use of the monotonic clock (a reading or a timer) while that clock drifts, to show whether the
+// drift has affected the run.
 //
 //go:norace
 func (e *env) countDrift() {

@@ -11,7 +11,7 @@ import (
 
 // Config configures a World. The zero value is a run with seed 0 that keeps no trace.
 type Config struct {
-	Chooser choice.Chooser // answers every question; nil means choice.NewSeeded(0)
+	Chooser choice.Chooser // makes every random choice; nil means choice.NewSeeded(0)
 	Keep    int            // events and log lines to keep: 0 none, n the last n, trace.All every one
 
 	// Stacks gives every kept event the stack of the code that recorded it. The run then takes about twice as long.
@@ -72,9 +72,10 @@ type Config struct {
 	DataRaces bool
 	// IsTestCode names the files that may share memory freely, by their paths in their module; nil means the _test.go
 	// files, or none with DataRaces. A data race is ignored if both of its lines are in such files.
-	// Workload tasks, and the tasks that they start in such files,
-	// may hand over values of the code under test that way. So they count as ordered with each other once test code
-	// has shared memory in a run; see Unchecked.SharedAt. Until then, their races in the code under test are found.
+	//
+	// Workload tasks, and the tasks that they start in such files, may use that shared memory to pass each other values
+	// of the code under test. So once test code has shared memory in a run, these tasks count as synchronized with each
+	// other; see Unchecked.SharedAt. Until then, their races in the code under test are found.
 	IsTestCode func(file string) bool
 
 	// UnwindCrashed runs the deferred calls of a crashed node's tasks right after the crash. By default such a task

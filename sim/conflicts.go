@@ -44,8 +44,8 @@ func touchedByEvent(kind trace.Kind) choice.Touched {
 	return choice.Everything
 }
 
-// touchWorkloadEnd records what the end of a workload task touches. The last one ends the run, and so decides how far
-// the background tasks get.
+// touchWorkloadEnd records what the end of a workload task touches. The end of the last workload task ends the run, and
+// so decides how far the background tasks get.
 func (w *World) touchWorkloadEnd() {
 	if w.readyQueue.picker == nil {
 		return

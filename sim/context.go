@@ -10,14 +10,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// simContext is a context whose end the World can observe. It wraps a context of the standard library and
-// returns that one's Done and Value, so that standard children, also those below context.WithValue, attach to
-// it without a goroutine and end with it synchronously. The standard context is created only on demand.
+// simContext is a context whose end the World can observe. It wraps a context of the standard library and returns that
+// context's Done and Value, so that standard children, also those below context.WithValue, attach to it without a
+// goroutine and end with it synchronously. The standard context is created only on demand.
 //
-// A standard child of a simContext that timed out reports context.Canceled as its Err, and DeadlineExceeded
-// as its Cause.
+// A standard child of a simContext that timed out reports context.Canceled as its Err, and DeadlineExceeded as its
+// Cause.
 type simContext struct {
-	ended        detector.Edge
+	ended        detector.Edge // tells the race detector of the context's end; see acquireEnd
 	env          *env
 	parent       context.Context
 	simParent    *simContext // the parent, or the simContext that the parent adds values to; nil if there is none
@@ -26,11 +26,11 @@ type simContext struct {
 	index        int // this context's index in simParent.children
 
 	err, cause error
-	std        context.Context
+	std        context.Context // the standard context; nil until standard is called
 	cancelStd  context.CancelCauseFunc
 	waiters    []*task // tasks that wait under this context, or did in their last wait
 
-	timer ticket
+	timer ticket        // the timeout's entry in the World's schedule
 	due   time.Duration // the virtual time at which the context times out
 }
 
@@ -125,8 +125,8 @@ func simContextOf(ctx context.Context) *simContext {
 	return nil
 }
 
-// valueContext is a context that only adds values to its parent, as package rpc's contexts do. Detecting this for any
-// other context requires allocating a Done channel and a standard context.
+// valueContext is a context that only adds values to its parent, as package rpc's contexts do. EndsWith returns that
+// parent. For other contexts, simContextOf has to compare Done channels, which allocates a standard context.
 type valueContext interface{ EndsWith() context.Context }
 
 // asSimContext returns the simContext that ctx is or is a valueContext of, or nil.
@@ -150,8 +150,8 @@ func endCause(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// acquireEnd tells the race detector that the running task follows the task that has ended the context, if it has
-// ended.
+// acquireEnd tells the race detector that the context's end, if it has ended, happens before what the running task does
+// next.
 func (c *simContext) acquireEnd() {
 	if !detector.Built {
 		return
@@ -246,6 +246,7 @@ func (c *simContext) Value(key any) any {
 	return c.standard().Value(key)
 }
 
+// standard returns the wrapped standard context, which it creates at the first call.
 func (c *simContext) standard() context.Context {
 	if detector.Built {
 		defer detector.Hide().Restore()
@@ -300,8 +301,8 @@ func (t *task) unregister() {
 	t.ctx = nil
 }
 
-// pollContexts wakes the tasks whose context has ended without the World noticing. It is called before every
-// step while there are any.
+// pollContexts wakes the tasks whose context has ended without the World noticing. It is called before every step while
+// w.polledTasks is not empty.
 func (w *World) pollContexts() {
 	remaining := w.polledTasks[:0]
 	for _, t := range w.polledTasks {

@@ -35,6 +35,7 @@ type simulated struct {
 // Cannot returns nil: all abilities are available here.
 func (s simulated) Cannot() map[envtest.Ability]string { return nil }
 
+// contractLimit is the maximum size of a message in these tests, in bytes.
 const contractLimit = 64 << 10
 
 func (s simulated) Run(t *testing.T, script envtest.Script) {

@@ -12,7 +12,7 @@ import (
 type coroutine struct {
 	world *World
 	task  *task
-	next  func() (struct{}, bool)
+	next  func() (struct{}, bool) // resumes the coroutine; next and stop come from iter.Pull
 	stop  func()
 }
 
@@ -47,6 +47,8 @@ func growStack(at int) byte {
 	return frame[at]
 }
 
+// runTasks is the body of a coroutine. It runs its assigned task, and then waits in the list of idle coroutines for the
+// next task.
 func (c *coroutine) runTasks(yield func(struct{}) bool) {
 	c.world.coroutines++
 	if c.world.coroutines <= maxGrown {
@@ -105,8 +107,8 @@ func (w *World) unwindAbandoned() {
 // the goroutine that stops it exits too, after its own deferred calls. Each task is therefore stopped by a
 // deferred call, so that one goroutine can end many tasks.
 func (w *World) unwind(tasks []*task) {
-	const batch = 64 // each task of a batch adds a frame to the goroutine's stack
-	isWatched := w.races != nil && w.races.session != nil
+	const batch = 64                                      // each task of a batch adds a frame to the goroutine's stack
+	isWatched := w.races != nil && w.races.session != nil // the race detector observes this World
 	for len(tasks) > 0 {
 		n := min(len(tasks), batch)
 		done := make(chan struct{})
@@ -123,7 +125,8 @@ func (w *World) unwind(tasks []*task) {
 	w.current = nil
 }
 
-// unwindInTurn has a frame for each task, so that each Goexit finds the next deferred call at the top of the stack.
+// unwindInTurn ends tasks one after another. It recurses in a deferred call, so that each Goexit finds the next
+// deferred call at the top of the stack.
 func (w *World) unwindInTurn(tasks []*task) {
 	if len(tasks) > 0 {
 		defer w.unwindInTurn(tasks[1:])
@@ -136,6 +139,7 @@ func (w *World) unwindTask(t *task) {
 		t.ended = true
 		return
 	}
+	// Tell the watchdog, which looks for blocked steps, that there is progress.
 	w.heartbeat.state.CompareAndSwap(waiting, beating)
 	co := t.coroutine
 	t.coroutine = nil

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-func TestAWriteInsideAFileDoesNotMakeTheNextAppendCopyIt(t *testing.T) {
+func TestAppendingAfterAnOverwriteDoesNotCopyTheFile(t *testing.T) {
 	const pages, pageSize = 500, 4096
 	file, err := NewWorld(Config{}).AddNode("a", nil).Disk().Create("log")
 	require.NoError(t, err)
@@ -44,7 +44,7 @@ func TestAFileThatShrinksAndGrowsHasZeros(t *testing.T) {
 }
 
 // A write that extends a file computes the free space from the sum of the file sizes, without visiting the other files.
-func TestADiskKeepsTheSumOfItsFiles(t *testing.T) {
+func TestADiskTracksTheTotalSizeOfItsFiles(t *testing.T) {
 	for seed := range uint64(30) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		d := NewWorld(Config{Chooser: choice.NewSeeded(seed)}).AddNode("a", nil).Disk()

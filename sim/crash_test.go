@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// crashed runs a World in which node b, with its boot task and a hundred others, crashes after 5 ms. It
-// returns how many tasks were unwound 5 ms later and are by now, and how many visible effects that had.
+// crashed runs a World in which node b, with its boot task and a hundred other tasks, crashes after 5 ms. A task is
+// unwound when its deferred calls have run. early is the number of unwound tasks 5 ms after the crash, and total
+// returns their current number. shown returns how many visible effects the unwinding has had.
 func crashed(t *testing.T, config Config) (w *World, early int, total func() int, shown func() int) {
 	t.Helper()
 	var unwound, visible int
@@ -26,7 +27,8 @@ func crashed(t *testing.T, config Config) (w *World, early int, total func() int
 					visible++
 				}
 			}()
-			defer func() { // neither of these may have an effect, and neither returns
+			// Neither this deferred call nor the next may have an effect: their calls of env never return.
+			defer func() {
 				env.Note(fact("after the crash"))
 				visible++
 			}()

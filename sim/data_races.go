@@ -28,11 +28,11 @@ func Unwatched(f func()) {
 // raceWatch is the state of a World's search for data races.
 type raceWatch struct {
 	past        detector.Edge // happens after every step so far
-	scripts     scriptOrder
+	scripts     scriptOrder   // orders the test's own tasks with each other; see data_races_harness.go
 	mode        settings.RaceMode
 	world       *World
 	session     *detector.Session // nil before Run
-	isSelfCheck bool
+	isSelfCheck bool              // this World only checks that the detector works
 
 	origins     map[*task]*origin
 	byGoroutine map[int]*origin
@@ -193,6 +193,7 @@ func (r *raceWatch) newCoroutine(t *task) *coroutine {
 	}}
 }
 
+// enter makes a task visible to the detector at the start of a step, unless a race has been found.
 func (r *raceWatch) enter(t *task) {
 	if r.found == nil {
 		r.session.Enter()
@@ -207,13 +208,15 @@ func (r *raceWatch) continueTask(t *task) {
 	r.orderAfterScripts(t)
 }
 
+// leave hides a task from the detector at the end of a step.
 func (r *raceWatch) leave(t *task) {
 	r.noteScriptStep(t)
 	r.past.Release()
 	r.session.Leave()
 }
 
-// hiddenSource is a source of random numbers that several tasks may use, as in production.
+// hiddenSource is a source of random numbers that is hidden from the race detector, so that several tasks may use it,
+// as they may in production.
 type hiddenSource struct{ rand.Source }
 
 func (s hiddenSource) Uint64() uint64 {

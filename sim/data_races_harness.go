@@ -12,15 +12,17 @@ import (
 
 // This file has the exceptions that Config.IsTestCode makes in the search for data races.
 //
-// A script is a workload task, or a task that a script has started in test code. Scripts may hand each other values of
-// the code under test through plain variables. But ordering all scripts hides their races in the code under test. A
-// handover begins with a race in test code, so the scripts are ordered only from the first such race on.
+// A script is a workload task, or a task that a script has started in test code. A script may hand a value of the code
+// under test to another script through a plain variable, and the detector would report each later use of that value.
+// Happens-before edges between all scripts prevent these reports, but also hide the scripts' real races in the code
+// under test. Each handover begins with a race in test code, so the scripts are ordered only from the first such race
+// on.
 
 // scriptOrder orders the scripts of a run with each other.
 type scriptOrder struct {
 	steps detector.Edge // happens after every step of a script
-	// early happens after the steps of scripts until isOrdered. Every task acquires it from then on: the report of a
-	// handover comes at the end of its step, and the script may have passed the value to any task by then.
+	// early happens after the steps that scripts took before isOrdered was set. Every task acquires it from then on: a
+	// handover is reported only at the end of its step, and the script may have passed the value to any task by then.
 	early     detector.Edge
 	isOrdered bool
 	sharedAt  string // the line of the race that has set isOrdered; empty if the scripts were ordered from the start
@@ -59,7 +61,8 @@ func (r *raceWatch) sharingOfTest(earlier, later access) string {
 	return ""
 }
 
-// outsideAssertions returns the line of an access, or the line that asserts if testify has made it.
+// outsideAssertions returns the line of an access. If the access is within testify, it returns the line that has called
+// the assertion.
 func (a access) outsideAssertions() detector.Frame {
 	calls := a.calls()
 	return calls[max(0, slices.IndexFunc(calls, func(f detector.Frame) bool {

@@ -21,12 +21,16 @@ const (
 var typeArguments = regexp.MustCompile(`\[.*\]`)
 
 // judgeReports keeps the first data race between two tasks. A race of other goroutines is left to go test.
+//
+// A script is a task that belongs to the test, not to the code under test. Tests may share variables without
+// synchronization, so a race that sharingOfTest attributes to test code is excused, and the scripts count as ordered
+// from then on.
 func (r *raceWatch) judgeReports() {
 	reports, err := r.session.Reports()
 	if err != nil {
 		r.cannotDetect(err)
 	}
-	isExcused := false // a task of the test may have been handed a value earlier in this step
+	isExcused := false // a script has received a shared value in this step, which may explain the step's other races
 	for _, report := range reports {
 		earlier, later := r.accessOf(report.Accesses[0]), r.accessOf(report.Accesses[1])
 		switch {

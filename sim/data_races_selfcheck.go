@@ -23,6 +23,8 @@ func checkDetector() error {
 	return selfCheck.err
 }
 
+// judgeSelfCheck returns an error unless the racy program has failed with a data race, and the correct program has
+// passed.
 func judgeSelfCheck(racy, correct *Failure) error {
 	switch {
 	case racy == nil:

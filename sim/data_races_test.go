@@ -31,7 +31,8 @@ func needDetector(t *testing.T) {
 
 func sleepASecond(env core.Env) { _ = env.Sleep(context.Background(), time.Second) }
 
-// handOver returns what one task does after it writes a variable, and what another does before it writes it, too.
+// handOver returns two functions that may order two tasks' writes of a variable: the first task calls after when it has
+// written, and the second task calls before ahead of its own write.
 type handOver func(w *World, env core.Env) (after, before func())
 
 var packageVariable int
@@ -96,6 +97,7 @@ func TestDataRacesAreNotHiddenByTheSimulator(t *testing.T) {
 	}
 }
 
+// locking returns the two functions of a handOver, each of which locks and unlocks l.
 func locking(l sync.Locker) (_, _ func()) {
 	pass := func() {
 		l.Lock()
@@ -104,7 +106,8 @@ func locking(l sync.Locker) (_, _ func()) {
 	return pass, pass
 }
 
-// cancelling returns a handOver by a context, or by a child of it from package context.
+// cancelling returns a handOver in which the first task cancels a context, and the second observes that by calling
+// notice. With isChild, the second task observes a child that package context has derived from it.
 func cancelling(isChild bool, notice func(context.Context, core.Env)) handOver {
 	return func(_ *World, env core.Env) (_, _ func()) {
 		ctx, cancel := env.WithCancel(env.Context())
@@ -179,7 +182,8 @@ func TestDataRacesBetweenNodes(t *testing.T) {
 	assert.Nil(t, run(Config{IsTestCode: func(file string) bool { return file == "sim/data_races_test.go" }}, plainly))
 }
 
-// runHarness runs two workloads, a second apart. This file is test code, and a choice.Stream is the code under test.
+// runHarness runs a harness (a test's own tasks) of two workloads, a second apart. This file is test code, and a
+// choice.Stream is the code under test.
 func runHarness(mode settings.RaceMode, boot, first, second func(core.Env)) (*Failure, Unchecked) {
 	w := NewWorld(Config{
 		DataRaces: true, Chooser: inMode(mode, nil),
@@ -195,6 +199,7 @@ func runHarness(mode settings.RaceMode, boot, first, second func(core.Env)) (*Fa
 	return w.Run(), w.Unchecked()
 }
 
+// newProduct returns a value of the code under test that is not safe for concurrent use.
 func newProduct() *choice.Stream { return choice.NewStream(choice.Pick, "has no lock") }
 
 func TestDataRacesOfAHarnessInTheCodeUnderTestAreFound(t *testing.T) {
@@ -293,7 +298,7 @@ func TestCrashesAndCallsOfTheWorldAreNoDataRace(t *testing.T) {
 	}
 }
 
-func TestDataRacesLeaveOtherFailuresAsTheyAre(t *testing.T) {
+func TestRaceDetectionDoesNotChangeOtherFailures(t *testing.T) {
 	release := make(chan struct{})
 	defer close(release)
 	cores := runtime.GOMAXPROCS(0)
@@ -376,6 +381,7 @@ func TestDataRacesOutsideOfTestFilesAreFoundByDefault(t *testing.T) {
 	assert.Nil(t, run(Config{}, write, func() { assert.Equal(t, []int{3}, seen) }))
 }
 
+// With DataRaces, the calls below may end a task's step, so that other tasks can run in between.
 func TestDataRacesAddFinerSteps(t *testing.T) {
 	for name, call := range map[string]func(core.Env){
 		"Go":      func(env core.Env) { env.Go("child", func() {}) },

@@ -89,7 +89,7 @@ func call(env core.Env) {
 
 func nothing(core.Env) {}
 
-func TestOneSeedIsOneTrace(t *testing.T) {
+func TestTheSameSeedAlwaysGivesTheSameTrace(t *testing.T) {
 	hashes := make(map[uint64]uint64)
 	seeds(t, 50, func(seed uint64) {
 		plain := everything(Config{Chooser: choice.NewSeeded(seed)}, nothing)

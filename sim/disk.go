@@ -24,9 +24,9 @@ import (
 type Disk struct {
 	node     *Node
 	config   DiskConfig
-	names    directory
-	resource choice.Touched
-	streams  map[string]*choice.Stream
+	names    directory                 // the files, by name
+	resource choice.Touched            // the bit by which the scheduler knows which steps use this disk
+	streams  map[string]*choice.Stream // the sources of the disk's choices, by kind and label
 
 	// What a nemesis does to the disk, and how many calls that affected.
 	slow                   time.Duration // median of the additional latency
@@ -193,6 +193,7 @@ func (d *Disk) perform(o operation) error {
 	return err
 }
 
+// park lets a task wait for the disk, for the duration takes.
 func (d *Disk) park(t *task, what string, takes time.Duration) {
 	w := d.node.world
 	t.park(waitDisk, what, addTime(w.now, takes), w.event)

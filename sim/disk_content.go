@@ -59,7 +59,7 @@ func (c *content) write(p []byte, offset int) {
 	}
 }
 
-// cut returns a content that has the sectors from first to end.
+// cut returns a content that has the sectors from first up to, but not including, end.
 func (c content) cut(first, end int) content {
 	return content{slices.Clone(c.sectors[first:end]), min(end*sectorSize, c.size) - first*sectorSize}
 }

@@ -33,7 +33,8 @@ func (d *Disk) crash() {
 	}
 }
 
-// losePower is a crash after which only what has reached the disk can be read.
+// losePower simulates a power cut, after which only what has reached the disk can be read. With powerDrawn, the run
+// chooses whether some unsynced writes have reached it; otherwise all are lost.
 func (d *Disk) losePower(power powerState) {
 	outcome := crashLosesAll
 	if power == powerDrawn && d.hasUnsynced() {
@@ -96,7 +97,7 @@ func describeCrash(outcome int) string {
 	return "the crash loses some of what was not synced"
 }
 
-// lostNames decides how many of the last changes of names are lost.
+// lostNames decides how many of the latest changes of file names (creations, renamings, removals) are lost.
 func (d *Disk) lostNames() int {
 	if len(d.names.changes) == 0 {
 		return 0
@@ -167,7 +168,7 @@ func (d *Disk) keepSome(name string, file *inode, number uint64) {
 // outcomes returns the weights of what may become of a write.
 func (w diskWrite) outcomes() []uint32 {
 	switch {
-	case w.size >= 0:
+	case w.size >= 0: // not data, but a change of the file's size
 		return evenly(writeLost + 1)
 	case w.sectorCount() < 2:
 		return []uint32{writeKept: 1, writeLost: 1, writeEmpty: 1}
@@ -195,6 +196,7 @@ func (d *Disk) cut(name string, w diskWrite) int {
 	}, evenly(w.sectorCount()-1)...)
 }
 
+// evenly returns equal weights for n alternatives.
 func evenly(n int) []uint32 {
 	weights := make([]uint32, n)
 	for i := range weights {

@@ -16,7 +16,7 @@ type inode struct {
 	stored content     // the durable content, which is left if a crash loses all unsynced writes
 	writes []diskWrite // the writes that are not durable yet, the oldest first
 	made   uint64      // the number of writes so far
-	named  bool        // processes see it under a name, so it counts in directory.used
+	named  bool        // the file has a name, so its size counts in directory.used
 }
 
 // diskWrite is one write, or one change of the size.
@@ -49,7 +49,8 @@ func (d *directory) resize(file *inode, size int) {
 	file.data.resize(size)
 }
 
-// apply writes the sectors from first to end, counted from the write's own first one, to a content.
+// apply copies a write's sectors from first up to end to a content. Sector 0 is the first sector that the write has
+// touched.
 func (w diskWrite) apply(to *content, first, end int) {
 	if w.size >= 0 {
 		to.resize(w.size)
@@ -74,7 +75,7 @@ type openFile struct {
 	disk        *Disk
 	name        string // the file's name when it was opened, for messages
 	inode       *inode
-	incarnation int
+	incarnation int // the incarnation of the node, which identifies the process
 	closed      bool
 }
 

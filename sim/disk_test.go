@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-func TestASimulatedDiskIsADisk(t *testing.T) {
+func TestASimulatedDiskMeetsTheContractOfDisk(t *testing.T) {
 	for seed := range uint64(10) {
 		w := NewWorld(Config{Chooser: choice.NewSeeded(seed)})
 		n := w.AddNode("a", nil)
@@ -154,7 +154,7 @@ func TestACrashShowsWhatAMissingSyncCanDo(t *testing.T) {
 }
 
 // After a failed Sync, a later successful Sync proves nothing about the earlier write.
-func TestASyncAfterAFailedOneStoresOnlyWhatIsNew(t *testing.T) {
+func TestASyncAfterAFailedSyncStoresOnlyLaterWrites(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(50) {
 		files := contentAfterCrash(t, seed, func(core core.Disk) error {

@@ -34,8 +34,8 @@ type endpoint struct {
 
 	// Only a realistic network uses these.
 	failed map[core.Address]failedDials
-	order  peers.Addresses
-	ticker ticker
+	order  peers.Addresses // decides in which order the addresses of a name are tried
+	ticker ticker          // checks the connections at an interval
 }
 
 // maxConnections is the expected maximum number of connections of an endpoint: it remembers that many peers.
@@ -161,7 +161,8 @@ func (e *endpoint) Recv(ctx context.Context) (core.Address, core.Message, error)
 	}
 }
 
-// unpack returns a packet's message, as the cause of what the receiver does next.
+// unpack returns a packet's message, and recycles the packet. In the trace, the packet becomes the cause of what the
+// receiver does next.
 func (e *endpoint) unpack(p *packet) (core.Address, core.Message) {
 	from, m := p.from, core.Message{Class: p.class, Body: p.body}
 	if p.to == nil {

@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// removeConnection removes a connection that is known to be broken.
+// removeConnection removes this endpoint's side of a connection that is known to be broken. It drops the packets that
+// have arrived before the connection was attached to its peer.
 func (e *endpoint) removeConnection(side *conn) {
 	e.inOrder = slices.DeleteFunc(e.inOrder, func(other *conn) bool { return other == side })
 	if side.accepting != nil {

@@ -20,20 +20,20 @@ type env struct {
 	world       *World
 	node        *Node
 	incarnation int
-	label       string // "g1#0"
-	resource    choice.Touched
+	label       string         // the node's name and the incarnation, such as "g1#0"
+	resource    choice.Touched // tracks accesses to the node's state, to find steps that depend on each other
 	dead        bool
-	steady      steadyClock
+	steady      steadyClock // the node's monotonic clock
 
 	tasks  []*task
-	names  map[string]int
+	names  map[string]int // how many tasks were started with each name
 	root   *simContext
 	timed  []*simContext // contexts that may still time out
 	random *rand.Rand
 	logger *slog.Logger
 
-	rules    []*nodeRules
-	unmet    *strings.Builder // nil except while a broken obligation is described
+	rules    []*nodeRules     // the invariants and obligations that the node has declared
+	unmet    *strings.Builder // collects the description of a broken obligation; otherwise nil
 	spurious spuriousWakeUp
 
 	returned    bool // its boot task has returned

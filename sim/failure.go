@@ -20,7 +20,7 @@ type Failure struct {
 	Task    string        // the task's name, or empty
 	Stack   string        // of a panic, or of a task that blocks
 
-	// Functions names the two functions of a data race. Unlike the lines in its Key, they outlast most edits.
+	// Functions names the two functions of a data race. Unlike the lines in Key, these names survive most edits.
 	Functions string
 
 	// Blocked is set if a task blocks outside the simulator, or a goroutine other than a task calls the Env. The World
@@ -49,7 +49,7 @@ const (
 	// These keys are followed by a source line; see Config.AllowNative.
 
 	KeyNoTask       = "no task at "       // a goroutine that is not a task has called the Env
-	KeyRealDeadline = "real deadline at " // a task waits under a deadline of the machine's clock
+	KeyRealDeadline = "real deadline at " // a task waits under a deadline of the real clock
 	KeyRealTimer    = "real timer at "    // a task waits for a real timer; only simtest's probe runs see it
 )
 

@@ -55,7 +55,7 @@ func TestCycleOfLocksIsFoundAtOnce(t *testing.T) {
 	require.Less(t, failure.At, 3*time.Second)
 }
 
-func TestLockTakenTwiceIsACycleOfOne(t *testing.T) {
+func TestTakingALockTwiceIsALockCycle(t *testing.T) {
 	failure := failing(t, Config{}, func(_ *World, env core.Env) {
 		lock := env.NewLocker()
 		lock.Lock()
@@ -64,7 +64,7 @@ func TestLockTakenTwiceIsACycleOfOne(t *testing.T) {
 	require.Equal(t, KeyLockCycle, failure.Key)
 }
 
-func TestWorkloadParkedBeyondItsBoundFails(t *testing.T) {
+func TestWorkloadThatWaitsLongerThanWorkloadBoundFails(t *testing.T) {
 	failure := failing(t, Config{WorkloadBound: time.Minute}, func(_ *World, env core.Env) {
 		_ = env.Sleep(env.Context(), time.Hour) // sleeping does not count as waiting
 		env.Go("server", func() {
@@ -76,7 +76,7 @@ func TestWorkloadParkedBeyondItsBoundFails(t *testing.T) {
 	require.InDelta(t, time.Hour+time.Minute, failure.At, float64(2*time.Second))
 }
 
-func TestWorkloadWithinItsBoundHolds(t *testing.T) {
+func TestWorkloadWhoseWaitsStayWithinWorkloadBoundPasses(t *testing.T) {
 	w := NewWorld(Config{WorkloadBound: time.Minute})
 	n := w.AddNode("n", func(core.Env) {})
 	w.Workload(n, "main", func(env core.Env) {
@@ -87,7 +87,7 @@ func TestWorkloadWithinItsBoundHolds(t *testing.T) {
 	require.Nil(t, w.Run())
 }
 
-func TestTimeThatStandsStillFails(t *testing.T) {
+func TestSpinningWithoutAdvancingTimeIsALivelock(t *testing.T) {
 	for name, spin := range map[string]func(env core.Env){
 		"alone": func(env core.Env) {},
 		"two": func(env core.Env) {
@@ -278,7 +278,7 @@ func TestWorldOfServersEndsAtItsLimitOrWhenNothingIsScheduled(t *testing.T) {
 	}
 }
 
-func TestTaskThatIsUnwoundCannotFailTheRun(t *testing.T) {
+func TestDeferredCallsOfACrashedNodeCannotFailTheRun(t *testing.T) {
 	w := NewWorld(Config{})
 	n := w.AddNode("n", func(env core.Env) {
 		defer func() { w.Fail("from the grave", "") }()

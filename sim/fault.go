@@ -9,11 +9,12 @@ import (
 // FaultKind is a kind of fault that the nemesis injects.
 type FaultKind uint8
 
-// The kinds. One of four strengths is drawn per run and kind; place, time and duration are drawn per episode. "A link"
-// is one direction or both directions between two nodes, all links of a node, or all links.
+// The kinds of faults. Each run draws one of four strengths for each kind. Each episode draws the nodes or links that
+// it affects, its time and its duration. Below, "links" are one or both directions between two nodes, all links of a
+// node, or all links.
 //
-// An episode of FaultCrash or FaultPowerCut may come before its drawn time: just before or after a call that changes a
-// disk, preferably a call that is seldom made, or just after a send. An episode of FaultFailingDisk may likewise begin
+// An episode of FaultCrash or FaultPowerCut may come before its drawn time: just before or after an operation that
+// changes a disk, preferably a rare operation, or just after a send. An episode of FaultFailingDisk may likewise begin
 // with a failed sync. The next crashes then hit that node: for example, a crash that ends only its process, and later a
 // crash that cuts its power.
 const (
@@ -65,7 +66,7 @@ func (k FaultKind) String() string {
 // EveryFault returns all kinds that do not need a realistic network, except FaultPowerCut.
 func EveryFault() []FaultKind { return faultsOf(false) }
 
-// occursOn reports whether a network has the kind.
+// occursOn reports whether the kind can occur on a network with this value of NetworkConfig.Realistic.
 func (k FaultKind) occursOn(realistic bool) bool {
 	return realistic || k < FaultBlackHole || k > FaultLookup
 }
@@ -100,9 +101,9 @@ type Faults struct {
 	// except for crashes for good, the nodes lost to FaultCore, and nodes that take longer to stop
 	// (FaultsEnd). Both count from Inject. Until 0 means 60 s after StartAfter; at most 24 h.
 	StartAfter, Until time.Duration
-	// Intensity is the number of slots into which the time is divided for each kind. On average every second
-	// slot has an episode, which lasts from 1/146 to 7/8 of the slot. An episode that is aimed at a call comes
-	// earlier, but never while another one of its kind lasts. 1 to 100; 0 means 4.
+	// Intensity is the number of slots into which the time is divided for each kind. On average every second slot has
+	// an episode, which lasts from 1/146 to 7/8 of the slot. An episode that is aimed at a disk operation or a send
+	// comes earlier, but never during another episode of its kind. 1 to 100; 0 means 4.
 	Intensity int
 	// NoSwarm enables every kind. Their strengths are still drawn.
 	NoSwarm bool
@@ -160,8 +161,9 @@ func (f Faults) validate(nodes []string) error {
 	return nil
 }
 
-// withoutTargets returns the selected kinds that can affect none of the nodes. A list of every kind selects whichever
-// kinds have a target, and an empty entry of Nodes turns its kind off.
+// withoutTargets returns the selected kinds that can affect none of the nodes, so that the user can be warned. It
+// leaves out two deliberate cases: Kinds lists every kind, which means "whichever kinds apply", or an empty entry of
+// Nodes turns the kind off.
 func (f Faults) withoutTargets(nodes []string, realistic bool) []FaultKind {
 	listsAll := len(nodes) > 0 && len(f.Kinds) >= len(EveryFault())
 	return slices.DeleteFunc(slices.Clone(f.Kinds), func(kind FaultKind) bool {

@@ -8,7 +8,7 @@ type faultRow struct {
 	// chooseTarget chooses what an episode affects, among the allowed nodes; it returns false if there is nothing.
 	chooseTarget func(n *nemesis, e *episode, allowed []string) bool
 
-	// One of these applies the fault, at the episode's strength.
+	// Exactly one of these functions applies the fault, except for FaultCore.
 	onLinks      func(strength int) *effect
 	onConnection func(side *conn)
 	onNode       func(n *nemesis, e *episode, node *Node)
@@ -20,7 +20,8 @@ type faultRow struct {
 
 func (k FaultKind) row() faultRow { return faultTable()[k] }
 
-// Datagrams reports whether the kind affects only what is sent over "udp", unless the network is realistic.
+// Datagrams reports whether the kind affects only what is sent over "udp". With NetworkConfig.Realistic, FaultLoss
+// affects connections, too.
 func (k FaultKind) Datagrams() bool { return k < FaultKindCount && k.row().datagrams }
 
 // faultTable returns a row for each kind. A variable would be an initialization cycle: its rows refer to methods that

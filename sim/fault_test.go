@@ -8,7 +8,7 @@ import (
 )
 
 func TestOnlyThreeFaultsAreLimitedToDatagrams(t *testing.T) {
-	kinds := faultsOf(true)
+	kinds := faultsOf(true) // the default kinds of a realistic network: all kinds before FaultPowerCut
 	require.Len(t, kinds, int(FaultPowerCut))
 	limited := slices.DeleteFunc(kinds, func(k FaultKind) bool { return !k.Datagrams() })
 	require.ElementsMatch(t, []FaultKind{FaultLoss, FaultDuplicate, FaultReorder}, limited)

@@ -7,10 +7,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// drawFinerSteps decides whether a run with Config.DataRaces has the additional interleaving points that DataRaces
-// describes. They make a run longer, and most races do not need them.
+// drawFinerSteps decides whether a run with Config.DataRaces has finer steps: tasks then also switch after Env.Go, in
+// the operations of a core.Mailbox, and before the locks of package rpc. Finer steps make a run longer, and most races
+// do not need them.
 func (w *World) drawFinerSteps() {
-	// Config.Rare names the scenario, so that scenarios with the same seed draw independently.
+	// Config.Rare holds the name of the scenario. With it in the name of the random stream, scenarios with the same
+	// seed draw independently.
 	s := w.stream(choice.Config, strings.TrimSpace("finer steps "+w.config.Rare))
 	answer := w.choose(s, 2, nil)
 	w.hasFinerSteps = answer == 1
@@ -28,7 +30,8 @@ func (e *env) finerPoint() {
 	w := e.world
 	if t := w.current; w.hasFinerSteps && t != nil && t.env == e && w.observing == 0 {
 		e.callingTask().yield()
-		w.touch(w.resourceBit(&e.resource)) // The World does not see which of the node's locks is taken next.
+		// Count this step as an access to the whole node: the World cannot tell which lock is next.
+		w.touch(w.resourceBit(&e.resource))
 	}
 }
 

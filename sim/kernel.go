@@ -56,7 +56,8 @@ func (w *World) choose(s *choice.Stream, alternatives int, weights []uint32) int
 	return s.Ask(w.chooser, alternatives, weights)
 }
 
-// emit adds an event to the trace and returns its ID. x and y are numbers that are only hashed.
+// emit adds an event to the trace and returns its ID. lane is the task or node that has the event. x and y are numbers
+// that only go into the hash of the trace.
 func (w *World) emit(lane *trace.Lane, kind trace.Kind, cause, x, y uint64) uint64 {
 	w.touch(touchedByEvent(kind))
 	id := w.trace.Add(w.step, w.now, lane, kind, cause, x, y)
@@ -75,9 +76,9 @@ func (w *World) emitCause(lane *trace.Lane, kind trace.Kind, cause, x, y uint64)
 // yield is an interleaving point: the running task becomes ready again, and others may run first.
 func (t *task) yield() { t.park(waitPoint, "", t.env.world.now, t.env.world.event) }
 
-// await parks the running task until n is notified (nil), d of its node's monotonic time has passed (core.ErrElapsed),
-// or ctx has ended (its cause). It is an interleaving point in every case, and a notification takes precedence. verb
-// and what are for the message of a deadlock.
+// await parks the running task. It returns nil when n is notified, core.ErrElapsed when d of the node's monotonic time
+// has passed, or the cause of ctx when ctx has ended. It is an interleaving point in every case, and a notification
+// takes precedence. verb and what describe the wait in the message of a deadlock.
 func (t *task) await(n *notifier, ctx context.Context, d time.Duration, verb waitVerb, what string) error {
 	if n.waiter != nil {
 		panic("sim: " + t.lane.Name() + " waits where " + n.waiter.lane.Name() + " waits already")

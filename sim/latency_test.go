@@ -12,7 +12,7 @@ func TestLatencyQuantilesMatchTheShape(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		latency                 Latency
-		lowest, median, p90, p9 time.Duration
+		lowest, median, p90, p9 time.Duration // p9 is the 99th percentile
 	}{
 		{ConstantLatency(5 * ms), 5 * ms, 5 * ms, 5 * ms, 5 * ms},
 		{UniformLatency(10*ms, 20*ms), 10 * ms, 15 * ms, 19 * ms, 19900 * time.Microsecond},
@@ -27,6 +27,7 @@ func TestLatencyQuantilesMatchTheShape(t *testing.T) {
 	}
 }
 
+// A latency distribution is divided into latencyLevels quantiles, which are called levels.
 func TestLatencyNeverFallsAsItsLevelRises(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := Latency{

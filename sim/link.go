@@ -19,10 +19,10 @@ type link struct {
 	effects []*effect // active on this link, in the order in which they began
 	blocks  int       // number of effects that block the link
 	holds   int       // number of effects that hold the link
-	changes uint64    // counts how often the result of passes has changed, to tell one outage from the next
+	changes uint64    // counts how often passes() has changed its result, to tell one outage from the next
 	waiting queue     // packets that arrived at a held or blocked link
 
-	delivered   bool
+	delivered   bool          // a message has reached an endpoint
 	deliveredAt time.Duration // when the last message reached an endpoint
 
 	transmitter transmitter
@@ -30,7 +30,8 @@ type link struct {
 	streams     linkStreams
 }
 
-// linkStreams are created on first use: most links never lose a packet.
+// linkStreams are the link's streams of choices, one for each kind of decision. They are created on first use: most
+// links never lose a packet.
 type linkStreams struct {
 	latency                                                 [core.ClassCount]*choice.Stream
 	loss, duplicate, reorder, heldBack, reset, tail, reboot *choice.Stream
@@ -97,7 +98,7 @@ func (p *packet) arrive() {
 	}
 }
 
-// flush delivers the waiting packets. Those that were lost in the meantime are dropped.
+// flush delivers the waiting packets. It drops the packets that were lost in the meantime.
 func (l *link) flush() {
 	for l.passes() || l.net.config.Realistic && l.holds == 0 {
 		p := l.waiting.pop()
@@ -135,8 +136,8 @@ func (l *link) drawLatency(class core.Class, p *packet) time.Duration {
 	return latency
 }
 
-// drawAccept chooses how late the far node attaches a connection that was dialled over this link. Several of
-// its tasks take part in this, so it is late more often than a single task.
+// drawAccept chooses how late the far node accepts a connection that was dialled over this link. On a real node several
+// tasks take part in accepting, so this uses SlowStalls, which delay more often than the stalls of a single task.
 func (l *link) drawAccept(acceptor *Node) time.Duration {
 	if acceptor.stalls == nil {
 		return 0

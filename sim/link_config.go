@@ -15,8 +15,9 @@ const perMille = 1000
 
 // LinkConfig configures one directed link. The zero value has no latency, unlimited bandwidth and no faults.
 //
-// Loss, Duplicate and Reorder apply to datagrams ("udp") only. A "tcp" connection can only break (Reset,
-// World.Cut) or wait (latency, bandwidth, hold, partition). On a realistic network, Loss makes it retransmit.
+// Loss, Duplicate and Reorder apply to datagrams ("udp") only. A "tcp" connection can only break (Reset, World.Cut) or
+// wait (latency, bandwidth, hold, partition). If the network is configured as Realistic, Loss also makes TCP
+// retransmit.
 type LinkConfig struct {
 	Latency   Latency
 	Loss      int           // udp: packets in a thousand that are lost, 0 to 1000

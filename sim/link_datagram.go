@@ -5,7 +5,7 @@ import "time"
 // sendDatagram draws the faults of a datagram: it is lost, delayed so that later datagrams overtake it, or sent twice.
 func (l *link) sendDatagram(p *packet) {
 	l.datagrams[p.class]++
-	if p.delay >= 0 {
+	if p.delay >= 0 { // a rule has set its latency, so it gets no random faults
 		l.send(p)
 		return
 	}

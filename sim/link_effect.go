@@ -27,7 +27,7 @@ func (n *network) end(e *effect) {
 		n.effects = slices.Delete(n.effects, i, i+1)
 		n.refresh(e)
 		if e.slows || e.reorders {
-			n.hasten()
+			n.hasten() // packets in flight now arrive sooner
 		}
 	}
 }
@@ -92,7 +92,8 @@ func (l *link) breakAfterKeepAlive() {
 	})
 }
 
-// dropLost drops the waiting packets that are lost, so that a long partition does not keep them.
+// dropLost removes the packets that are marked as lost from the link's queue, so that they do not pile up during a long
+// partition.
 func (l *link) dropLost() {
 	waiting := l.waiting
 	l.waiting = queue{}

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/windtunnel/windtunnel/core"
 	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/core"
 )
 
-// overLink creates a sender a with an open connection (or a datagram socket) and a sink b, and calls body to send.
+// overLink runs a World with a sender a and a receiver b, and returns what b has received. The sender opens a
+// connection (or a datagram socket) with the message "first", and then calls body to send more.
 func overLink(t *testing.T, w *World, kind string, body func(env core.Env, e core.Endpoint)) []got {
 	t.Helper()
 	var received []got
@@ -70,7 +72,7 @@ func TestBandwidthIsNeverExceeded(t *testing.T) {
 	})
 }
 
-func TestCriticalMessageDoesNotStandBehindBulk(t *testing.T) {
+func TestCriticalMessageOvertakesBulkMessages(t *testing.T) {
 	w := fixedNet(1, NetworkConfig{Link: LinkConfig{
 		Latency: ConstantLatency(time.Millisecond), Bandwidth: 1000,
 	}})
@@ -114,14 +116,15 @@ func TestRecvTakesTheMostUrgentFirst(t *testing.T) {
 	require.Equal(t, []core.Class{core.Critical, core.High, core.Normal, core.Low}, order)
 }
 
-func TestFullQueueIsDefiniteAndOfOneClassOnly(t *testing.T) {
+// A full queue refuses only messages of its own class, and its error says that the message was certainly not sent.
+func TestAFullQueueRefusesOnlyItsOwnClass(t *testing.T) {
 	for _, kind := range []string{"tcp", "udp"} {
 		config := fixedLatency()
 		config.Link.Queue = 3
 		w := fixedNet(1, config)
 		received := overLink(t, w, kind, func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
-			w.Node("b").Pause() // on "tcp" unreceived messages count
+			w.Node("b").Pause() // on "tcp", messages that b has not received count against the queue
 			for range 3 {
 				require.NoError(t, e.Send(env.Context(), "b:7000", normal("x")))
 			}
@@ -200,8 +203,9 @@ func TestHoldKeepsAndReleaseDeliversInOrder(t *testing.T) {
 
 func TestHoldDoesNotDelayWhatArrivedBeforeTheConnectionWasAccepted(t *testing.T) {
 	w := NewWorld(Config{
-		Stalls:     StallWeights{maxStallWeight, 1}, // hardly ever late, but not Quiet, so that accepting may be
-		SlowStalls: StallWeights{4: 1},              // accepts every connection 100 ms late
+		// Tasks are hardly ever delayed; without any delays, SlowStalls would not apply.
+		Stalls:     StallWeights{maxStallWeight, 1},
+		SlowStalls: StallWeights{4: 1}, // accepts every connection 100 ms late
 		Network:    fixedLatency(),
 	})
 	link := Link{"a", "b"}
@@ -226,7 +230,7 @@ func TestEachDirectionIsConfiguredByItself(t *testing.T) {
 	require.Equal(t, 2002*time.Millisecond, received[0].at)
 }
 
-func TestConfigNamesFieldValueAndBound(t *testing.T) {
+func TestConfigErrorsNameTheFieldItsValueAndItsBound(t *testing.T) {
 	for text, config := range map[string]NetworkConfig{
 		"Network.Link.Loss is 1001: want 0 to 1000":        {Link: LinkConfig{Loss: 1001}},
 		"Network.Link.Latency.Least is -1ns":               {Link: LinkConfig{Latency: Latency{Least: -1}}},

@@ -9,15 +9,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// locker is a lock that the World can observe. Unlock makes the longest waiters ready: which one gets the lock is
-// a choice, and another task may take it before any of them, as with sync.Mutex.
+// locker is a lock that the World can observe. Unlock wakes the tasks that have waited longest. Which of them gets the
+// lock is a choice, and another task may take it before any of them, as with sync.Mutex.
 type locker struct {
-	unlocked detector.Edge
+	unlocked detector.Edge // tells the race detector that Unlock happens before the next Lock
 	env      *env
 	locked   bool
 	owner    *task // the task that locked it; nil if it was locked outside the tasks
 	waiters  []*task
-	resource choice.Touched
+	resource choice.Touched // identifies the lock among the shared resources that a step touches
 }
 
 func (l *locker) Lock() {

@@ -43,7 +43,7 @@ func (w *World) Run() *Failure {
 	return w.Failure()
 }
 
-// runLoop returns false if the World was aborted.
+// runLoop runs the World's event loop. It returns false if the World was aborted.
 func (w *World) runLoop() bool {
 	defer w.attachProbe()()
 	if w.races != nil {
@@ -55,8 +55,8 @@ func (w *World) runLoop() bool {
 // Returned reports whether Run has returned without aborting the World. Any goroutine may call it.
 func (w *World) Returned() bool { return w.returned.Load() }
 
-// Close ends the tasks that a World with Config.KeepTasks has left, and runs their deferred calls. It returns
-// a Failure only if one of these calls blocks natively.
+// Close ends the tasks that a World with Config.KeepTasks has left, and runs their deferred calls. It returns a Failure
+// only if one of these calls blocks outside the simulator, as on a channel.
 func (w *World) Close() *Failure {
 	if w.closed || w.blocked != nil {
 		return w.blocked
@@ -75,8 +75,8 @@ func (w *World) Close() *Failure {
 
 // runWatched calls f on new goroutines until f reports that all is done. One goroutine is not enough, because a task
 // that calls runtime.Goexit, as FailNow does, ends the goroutine that resumed it. runWatched returns false, with the
-// reason in w.blocked, when the watchdog aborts the World. No other field of the World may be accessed then: the
-// goroutine may still continue.
+// reason in w.blocked, when the watchdog aborts the World because a step takes too much real time. No other field of
+// the World may be accessed then: the goroutine may still continue.
 func (w *World) runWatched(f func(done chan<- bool)) bool {
 	watched := processWatchdog.add(w)
 	defer processWatchdog.remove(watched)
@@ -102,6 +102,8 @@ func (w *World) cleanUpBlocked() {
 	w.closeSpare()
 }
 
+// unwindGuarded runs the deferred calls of the tasks that were abandoned when their nodes went down. It is an argument
+// of runWatched.
 func (w *World) unwindGuarded(done chan<- bool) {
 	w.unwindAbandoned()
 	if w.heartbeat.isGivenUp() {
@@ -118,7 +120,7 @@ func (w *World) closeSpare() {
 }
 
 // loopGuarded runs the loop and reports whether the run has ended. Panics and exits of a task are handled in the task;
-// a panic or exit that arrives here comes from a callback, a scan or an observer.
+// a panic or exit that arrives here comes from a callback, a scan (a function passed to World.Every) or an observer.
 func (w *World) loopGuarded(done chan<- bool) {
 	finished := false
 	w.looping = goroutines.Self()
@@ -156,6 +158,7 @@ func (w *World) loopGuarded(done chan<- bool) {
 	finished = true
 }
 
+// loop runs the scheduled steps and callbacks in order, and advances the virtual time, until the run ends.
 func (w *World) loop() {
 	w.urgent = true
 	for {
@@ -173,7 +176,7 @@ func (w *World) loop() {
 			w.endIdle()
 			return
 		}
-		if first.gen != first.ticket.gen {
+		if first.gen != first.ticket.gen { // the item is stale: its task or callback was cancelled or rescheduled
 			w.schedule.pop()
 			w.schedule.stale--
 			continue

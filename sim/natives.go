@@ -112,7 +112,7 @@ func (w *World) attachProbe() (detach func()) {
 	}
 }
 
-// tellProbe is called when the World has been aborted.
+// tellProbe passes the failure of an aborted World to the probe, if there is one, unless a task has merely blocked.
 func (w *World) tellProbe() {
 	if f := w.blocked; w.probe != nil && !strings.HasPrefix(f.Key, KeyBlocked) {
 		w.probe.Caught = &natives.Catch{Key: f.Key, Message: f.Message, Stack: f.Stack}

@@ -15,8 +15,8 @@ import (
 type nemesis struct {
 	world    *World
 	faults   Faults
-	nodes    []string // nodes at the time of Inject; nodes added later are only affected by partitions
-	noTarget []FaultKind
+	nodes    []string    // nodes at the time of Inject; nodes added later are only affected by partitions
+	noTarget []FaultKind // selected kinds that can affect none of the nodes
 	enabled  []enabledKind
 	episodes []*episode
 	begun    []*episode
@@ -26,12 +26,12 @@ type nemesis struct {
 // enabledKind is a kind of fault that is enabled in this run.
 type enabledKind struct {
 	kind     FaultKind
-	strength int
+	strength int // how severe its faults are, from 0 to strengths-1
 }
 
 // Inject starts a nemesis, which disturbs the existing nodes as the run's schedule decides. All its faults are drawn
-// now, and FaultSummary lists them; some may begin before their drawn time, aimed at a call (see FaultKind). The
-// beginning and the end of each episode are events of the trace.
+// now, and FaultSummary lists them. Some may begin before their drawn time, at the moment when a node sends a message
+// or uses its disk (see FaultKind). The beginning and the end of each episode are events of the trace.
 //
 // If a field of faults is out of bounds, Inject returns an error that names it, and injects nothing.
 func (w *World) Inject(faults Faults) error {
@@ -61,6 +61,8 @@ func (w *World) Inject(faults Faults) error {
 	return nil
 }
 
+// drawKind draws whether a kind of fault is enabled, and its episodes. The time for faults is divided into
+// Faults.Intensity slots, in each of which at most one episode begins.
 func (n *nemesis) drawKind(d draws) {
 	on, strength := d.drawEnabled(n.faults.NoSwarm)
 	if !on {

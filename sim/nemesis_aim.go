@@ -10,26 +10,26 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// This file aims faults at what nodes do. Calls of a disk take little or no time, so a fault at a drawn time almost
-// never falls between two of them.
+// This file aims faults at what nodes do: their disk operations and sends, here called calls. Disk operations take
+// little or no time, so a fault at a drawn time almost never falls between two of them.
 //
 // Aiming adds no episode. It brings the next episode of a kind forward to a call, and keeps its length. So a run has
-// the same number of episodes, episodes of one kind never overlap, and none ends later than its drawn end. Answer 0
-// leaves every episode at its drawn time.
+// the same number of episodes, episodes of one kind never overlap, and none ends later than its drawn end. The default
+// choice, answer 0, leaves every episode at its drawn time.
 
-// aimer brings the episodes of one kind forward.
+// aimer brings the episodes of one kind of fault forward to calls.
 type aimer struct {
 	nemesis  *nemesis
 	draws    draws
-	strength int
+	strength int           // how severe the faults of this kind are in this run
 	episodes []*episode    // in the order of their beginnings
 	next     int           // the episodes before this index have ended
 	from     time.Duration // no episode begins before this time
-	slot     time.Duration
+	slot     time.Duration // the length of the intervals for each of which one episode may be drawn
 
 	sites   map[*Node]map[callName]*aimedSite // has an entry for each node that the kind may affect
 	counts  [targetCount]int64                // number of call sites by target
-	weights []uint32                          // reused for each question
+	weights []uint32                          // reused for each choice
 }
 
 // aimTarget is a class of calls at which faults are aimed.
@@ -41,15 +41,16 @@ const (
 	targetCount
 )
 
-// aimedPercent is the expected number of hits in a slot, in percent, while an episode is still to come. With these
-// rates, most episodes are aimed if nodes write to their disks, and a quarter if they only send.
+// aimedPercent is the expected number of calls that are hit by a fault within aimer.slot, in percent, while an episode
+// is still to come. With these rates, most episodes are aimed if nodes write to their disks, and a quarter if they only
+// send.
 var aimedPercent = [targetCount]int64{atDisk: 100, atSend: 15}
 
 const (
 	chanceScale   = 1 << 16
 	maxChance     = chanceScale / 3 // for one call, so that the later calls of a rare sequence are hit, too
-	minAimedSites = 4
-	maxAimedSites = 256 // per node; further calls share one site for each verb
+	minAimedSites = 4               // a call's chance is computed as if there were at least this many sites
+	maxAimedSites = 256             // per node; further calls share one site for each verb
 	// hangTime is how long a call may hang before the crash, while the node's other tasks continue.
 	hangTime = 5 * time.Millisecond
 )
@@ -64,7 +65,7 @@ func (c callName) String() string {
 	return c.verb + " " + c.object
 }
 
-// aimedSite is the state of the calls of a node that have one name. Each call is a question of the stream.
+// aimedSite is the state of the calls of a node that have one name. Each call makes one choice of the stream.
 type aimedSite struct {
 	stream *choice.Stream
 	last   time.Duration // when the latest call was made

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// aimAt draws the faults that are aimed at a call of the disk: a crash, or else that the call fails.
+// aimAt draws whether a planned fault is brought forward to this disk operation: the node crashes, or else the
+// operation fails.
 func (d *Disk) aimAt(o operation) (crash aimedCrash, fails bool) {
 	w := d.node.world
 	if len(w.aimers) == 0 || o.class == diskRead {
@@ -47,8 +48,9 @@ func diskCallName(what string) callName {
 // aftermath is what follows a failed sync. Linux keeps the lost data readable until the power fails, so the loss shows
 // only if the node first relies on that data.
 type aftermath struct {
-	restarts bool          // first the process crashes, and the machine keeps running
-	divisor  time.Duration // the power fails when a process has run for a slot divided by this
+	restarts bool // first the process crashes, and the machine keeps running
+	// The power fails when a process has run for aimer.slot, the interval between episodes, divided by this.
+	divisor time.Duration
 }
 
 var aftermaths = [...]aftermath{{false, 16}, {true, 16}, {false, 64}, {true, 64}, {false, 4}, {true, 4}}
@@ -79,7 +81,8 @@ func (a *aimer) failSync(d *Disk, name callName, what string) bool {
 	return true
 }
 
-// afterUptime calls f when one process of a node has run for a while, unless the faults end before.
+// afterUptime calls f once a single process of the node has run for uptime, without a restart in between. It gives up
+// if no episode is planned after that time.
 func (n *nemesis) afterUptime(node *Node, uptime time.Duration, f func()) {
 	if !slices.ContainsFunc(n.episodes, func(e *episode) bool { return !e.ended && e.begin > n.world.now+uptime }) {
 		return

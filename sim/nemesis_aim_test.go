@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// runFaulty boots the nodes "a" and "b", which all the given kinds may affect, and runs them for four seconds.
+// runFaulty boots the nodes "a" and "b", and runs them for four seconds. Each kind of fault in faults.Kinds may hit
+// either node.
 func runFaulty(t *testing.T, config Config, faults Faults, boot func(core.Env)) *World {
 	t.Helper()
 	config.Stalls = Quiet()
@@ -65,7 +66,7 @@ func countChoices(t *testing.T, kind FaultKind, boot func(core.Env), texts ...st
 	return counts
 }
 
-func TestCrashesFallAtDiskCallsAndPreferRareOnes(t *testing.T) {
+func TestCrashesAreAimedAtDiskCallsAndPreferRareCalls(t *testing.T) {
 	texts := []string{`just before "`, `just after "`, `" hangs for`, `"rename log`, `"sync log`}
 	counts := countChoices(t, FaultCrash, logAndRotate, texts...)
 	for _, text := range texts {
@@ -74,7 +75,7 @@ func TestCrashesFallAtDiskCallsAndPreferRareOnes(t *testing.T) {
 	require.Greater(t, counts[`"rename log`], counts[`"sync log`]/4, "although it is 50 times as rare")
 }
 
-func TestCrashesFallAfterSends(t *testing.T) {
+func TestCrashesAreAimedRightAfterSends(t *testing.T) {
 	const text = `crashes just after "send to clock"`
 	counts := countChoices(t, FaultCrash, func(env core.Env) {
 		e, err := env.Listen("udp", ":1")
@@ -84,7 +85,8 @@ func TestCrashesFallAfterSends(t *testing.T) {
 	require.Greater(t, counts[text], 5)
 }
 
-// Aiming makes an episode begin before its drawn time, at a send or a disk call of a node.
+// The nemesis draws a random time for each episode. Aiming then makes the episode begin earlier, at a send or a disk
+// call of a node. The run named drawn has aiming switched off, for comparison.
 func TestAimingKeepsTheDrawnEpisodesAndTheirBounds(t *testing.T) {
 	faults := Faults{Kinds: []FaultKind{FaultCrash, FaultPowerCut, FaultFailingDisk}, Intensity: 6}
 	isAim := func(c choice.Choice) bool { return strings.HasSuffix(c.Stream.Label(), "/at") }
@@ -129,7 +131,8 @@ func TestNoAimedFaultFollowsEndFaults(t *testing.T) {
 	}
 }
 
-// The program trusts what it can read after a restart. Only a failed sync, a restart and a power cut show that.
+// The program wrongly assumes that data which it can read after a restart is durable. That bug shows only after a
+// failed sync, a restart and a power cut, so the nemesis must produce this sequence.
 func TestAFailedSyncIsFollowedByARestartAndAPowerCut(t *testing.T) {
 	for _, exits := range []bool{true, false} {
 		losses := 0
@@ -149,7 +152,8 @@ func TestAFailedSyncIsFollowedByARestartAndAPowerCut(t *testing.T) {
 	}
 }
 
-// appendSectors appends and syncs sectors until a call fails. It sets lost if a confirmed sector is missing.
+// appendSectors appends and syncs sectors until a call fails. confirmed has the number of bytes that it takes for
+// durable on each disk. It sets lost if some of these bytes are missing.
 func appendSectors(env core.Env, confirmed map[*Disk]int, lost *bool) error {
 	disk := DiskOf(env)
 	if disk.names.now["log"] == nil {
@@ -190,10 +194,10 @@ func TestAPowerCutTakesAllNamedNodesAndTheirUnsyncedWrites(t *testing.T) {
 	require.NoError(t, w.Inject(Faults{Nodes: map[FaultKind][]string{FaultPowerCut: {"a", "b"}}}))
 	mustRun(t, w)
 	require.Equal(t, []string{"a[] false", "b[] false", "c[] false", "a[] true", "b[] true"}, boots)
-	require.Equal(t, 1, w.FaultCounts()[FaultPowerCut].Biting)
+	require.Equal(t, 1, w.FaultCounts()[FaultPowerCut].Biting) // one power cut has had an effect
 }
 
-func TestPowerCutsMustBeNamed(t *testing.T) {
+func TestPowerCutsAreInjectedOnlyOnRequest(t *testing.T) {
 	require.NotContains(t, EveryFault(), FaultPowerCut)
 	require.NotContains(t, Faults{}.withDefaults(true).Kinds, FaultPowerCut)
 	all := Faults{Kinds: append(EveryFault(), FaultPowerCut)}

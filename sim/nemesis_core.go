@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// This file implements FaultCore, the fault that is not healed at the end: a core of some nodes stays, and
-// must work without the others.
+// This file implements FaultCore, the fault that is never healed. Its members are the nodes in Faults.Nodes[FaultCore].
+// Some members are lost for good, and the rest, the core, must work without them.
 
 // Core returns the nodes named for FaultCore that have not been lost for good so far: they are neither down
 // for good nor cut off for good. The result is final after World.FaultsEnd. If it then has fewer nodes than
@@ -49,7 +49,8 @@ func (n *nemesis) lost(e *episode) []string {
 	return lost[:max(e.losses-lostEarlier, 0)]
 }
 
-// cutsOff reports whether the ith lost member is cut off; otherwise it is down.
+// cutsOff reports whether the ith lost member is cut off; otherwise it is down. The drawn number e.side selects the
+// pattern: the members are all lost in the same way, or the two ways alternate.
 func (e *episode) cutsOff(i int) bool { return (e.side+i*(e.side/2))%2 == 0 }
 
 func (n *nemesis) describeLost(e *episode, lost []string) string {

@@ -6,12 +6,16 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+// coreMembers are the nodes at which FaultCore is aimed. That fault removes some of them for good, and the nodes that
+// remain are the core.
 var coreMembers = []string{"n1", "n2", "n3", "n4"}
 
-// coreFaults end with the loss of at most two of four nodes, and no other permanent loss.
+// coreFaults returns a World and its faults. They end with the loss of at most two of the four nodes, and cause no
+// other permanent loss.
 func coreFaults(seed uint64) (*World, Faults) {
 	faults := Faults{
 		Kinds: []FaultKind{FaultPartition, FaultCrash, FaultPause, FaultCore}, NoSwarm: true,
@@ -29,7 +33,6 @@ func afterwards(t *testing.T, w *World, faults Faults, look func()) {
 	require.True(t, looked)
 }
 
-// The core is the set of nodes that survive FaultCore.
 func TestCoreIsUpAndConnectedAndTheOthersAreLost(t *testing.T) {
 	lost, ways, remains := map[int]int{}, map[string]int{}, map[string]int{}
 	const seeds = 30

@@ -2,7 +2,9 @@ package sim
 
 import "time"
 
-// The effects of disk faults. They affect nothing on a node that does not use its disk.
+// Each function of this file begins one kind of disk fault on a node. It gives the episode a function that ends the
+// fault (undo), and a function that counts the operations that the fault has affected. The faults have no effect on a
+// node that does not use its disk.
 
 func slowDisk(_ *nemesis, e *episode, node *Node) {
 	d := node.Disk()
@@ -25,7 +27,7 @@ func fullDisk(_ *nemesis, e *episode, node *Node) {
 func failingDisk(_ *nemesis, e *episode, node *Node) {
 	d := node.Disk()
 	before := d.failed
-	d.failing = [strengths]int{1, 10, 50, 200}[e.strength]
+	d.failing = [strengths]int{1, 10, 50, 200}[e.strength] // failures per thousand calls
 	e.undo = func() { d.failing = 0 }
 	e.affected = func() uint64 { return d.failed - before }
 }

@@ -9,27 +9,28 @@ import (
 
 // episode is one fault: it affects links or a node from begin to end, both in virtual time.
 type episode struct {
-	kind       FaultKind
-	strength   int // 0 to strengths-1
-	slot       int // the time is divided into slots for each kind; the number of this episode's slot, from 0
+	kind     FaultKind
+	strength int // 0 to strengths-1
+	// The time of the faults is divided into slots, each with at most one episode of a kind; the index of its slot.
+	slot       int
 	where      int // 0 to places-1: selects what it affects
 	side       int // 0 to sides-1: selects the direction
 	begin, end time.Duration
 	links      func(Link) bool // the links that a link fault covers
-	from, to   string          // the two nodes of a cut; from alone: the node that it affects
+	from, to   string          // the two nodes of a connection that is cut; for a fault of one node, from is that node
 	target     string          // readable description of what it affects
 
-	order  []string // for FaultCore: its members, in the order in which they are lost
+	order  []string // for FaultCore, which loses nodes for good: the candidates, in the order in which they are lost
 	losses int      // how many nodes of order are lost
 
-	aimed bool       // an aimer has reserved the episode
+	aimed bool       // an aimer has reserved the episode, to begin it early at a send or a disk call of a node
 	power powerState // for a crash: whether the machine loses power
 	down  []*Node    // the nodes that boot when the episode ends
 
-	undo     func() // set while the episode is active
-	affected func() uint64
-	stopping *env // for FaultStop: the process that is still shutting down after the episode has ended
-	ended    bool // the episode is over, or EndFaults has dropped it before it began
+	undo     func()        // set while the episode is active
+	affected func() uint64 // returns how many packets or operations the episode has affected
+	stopping *env          // for FaultStop: the process that is still shutting down after the episode has ended
+	ended    bool          // the episode is over, or EndFaults has dropped it before it began
 }
 
 // powerState says whether a crash takes the machine's power, and with it what was not synced.
@@ -42,15 +43,16 @@ const (
 )
 
 const (
-	strengths = 4 // number of levels of a fault's strength
-	sides     = 4
-	places    = 1 << 16 // answers to "where", taken modulo the number of targets
+	strengths = 4       // number of levels of a fault's strength
+	sides     = 4       // number of values of episode.side
+	places    = 1 << 16 // number of values of episode.where, which is taken modulo the number of targets
 	offsets   = 16      // number of possible beginnings within a slot
 	lengths   = 8       // number of possible durations; each is twice the previous one, and the last is 7/8 of a slot
 )
 
-// draws makes the choices of one kind of fault. Every slot asks every stream once, whatever the answers are.
-// The number of a question is therefore its slot, and removing one episode from a schedule moves no other.
+// draws makes the choices of one kind of fault. Each property of an episode, such as "where" or "when", has its own
+// stream of choices, and each slot takes exactly one choice from each stream, even if it has no fault. So the nth
+// choice of a stream always belongs to slot n, and removing one episode from a schedule changes no other episode.
 type draws struct {
 	world *World
 	kind  FaultKind

@@ -1,5 +1,7 @@
 package sim
 
+// applyToLinks begins a fault on the links that episode e covers. onLinks returns the fault's effect, such as blocking
+// or delaying packets, for the episode's strength.
 func (n *nemesis) applyToLinks(e *episode, onLinks func(strength int) *effect) {
 	net := n.world.net
 	disturbance := onLinks(e.strength)
@@ -9,6 +11,7 @@ func (n *nemesis) applyToLinks(e *episode, onLinks func(strength int) *effect) {
 	e.affected = func() uint64 { return disturbance.affected }
 }
 
+// applyToConnections calls onConnection for the sending end of each open connection from node e.from to node e.to.
 func (n *nemesis) applyToConnections(e *episode, onConnection func(*conn)) {
 	sides := n.world.net.connections(Link{e.from, e.to})
 	for _, side := range sides {

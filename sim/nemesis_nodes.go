@@ -6,6 +6,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 )
 
+// applyToNode begins an episode that affects one node, by calling onNode, one of the functions below. Each of them
+// begins its fault, sets e.undo to end it, and may set e.affected, which counts what the fault has touched. By default
+// that count is 1 if the node was up.
 func (n *nemesis) applyToNode(e *episode, onNode func(*nemesis, *episode, *Node)) {
 	node := n.world.Node(e.from)
 	var touched uint64
@@ -16,7 +19,7 @@ func (n *nemesis) applyToNode(e *episode, onNode func(*nemesis, *episode, *Node)
 	onNode(n, e, node)
 }
 
-// sign returns the direction of a clock fault.
+// sign returns the direction of a clock fault. e.side is the episode's random choice among the variants of a fault.
 func (e *episode) sign() int64 {
 	if e.side%2 == 1 {
 		return -1
@@ -74,8 +77,8 @@ func driftWall(_ *nemesis, e *episode, node *Node) {
 	e.undo = func() { node.DriftWall(before) }
 }
 
-// steadyDrifts are in parts per million. Even at the greatest strength the clocks of two nodes drift apart by
-// less than 10 % (1.045 to 0.955): protocols may rely on that margin.
+// steadyDrifts are the drifts of the monotonic clock for each strength, in parts per million. Even at the greatest
+// strength the clocks of two nodes drift apart by less than 10 % (1.045 to 0.955): protocols may rely on that margin.
 var steadyDrifts = [strengths]int64{500, 5000, 20_000, 45_000}
 
 func driftSteady(_ *nemesis, e *episode, node *Node) {
@@ -88,7 +91,8 @@ func driftSteady(_ *nemesis, e *episode, node *Node) {
 	}
 }
 
-// crash takes a node down until the episode ends. In one of four cases the machine crashes: the peers get no notice.
+// crash takes a node down until the episode ends. Unless e.power decides it, in one of four cases the whole machine
+// crashes and not only the process, so that the peers get no notice.
 func crash(n *nemesis, e *episode, node *Node) {
 	switch {
 	case e.power == powerKept:
@@ -138,6 +142,7 @@ func (n *nemesis) bootAtEnd(e *episode, node *Node) {
 	}
 }
 
+// vanish crashes a node after it has disappeared from the network.
 func vanish(n *nemesis, e *episode, node *Node) {
 	node.Vanish()
 	crash(n, e, node)
@@ -157,6 +162,7 @@ func disturbLookups(_ *nemesis, e *episode, node *Node) {
 	}
 }
 
+// crashForGood crashes a node that never boots again.
 func crashForGood(n *nemesis, e *episode, node *Node) {
 	net := n.world.net
 	if net.lostForGood == nil {

@@ -7,18 +7,21 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// orderLane is one sender's process, one receiver's process and a class: messages are ordered within it.
+// orderLane identifies messages that must arrive in order: they have the same sending process, receiving process and
+// class.
 type orderLane struct {
 	from, to         string
-	fromBoot, toBoot int
+	fromBoot, toBoot int // the incarnations of the two nodes, which count their restarts
 	class            core.Class
 }
 
-// numberedChatter makes all nodes send numbered messages to all, under a nemesis with every kind of fault.
+// numberedChatter makes all nodes send numbered messages to each other over the network kind ("tcp" or "udp"), under a
+// nemesis with every kind of fault. The returned map collects the received numbers while the World runs.
 func numberedChatter(
 	t *testing.T, seed uint64, kind string, until time.Duration,
 ) (*World, map[orderLane][]uint64) {

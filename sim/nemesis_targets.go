@@ -5,7 +5,9 @@ import (
 	"strings"
 )
 
-// chooseTarget chooses what an episode affects, from its answer to "where". It returns false if there is nothing.
+// chooseTarget chooses the nodes or links that an episode affects. It derives them from two numbers that were drawn for
+// the episode: e.where selects the nodes, and e.side the direction. It returns false if the episode can affect nothing.
+// Each kind of fault has a row in a table, which names one of the target functions below.
 func (n *nemesis) chooseTarget(e *episode) bool {
 	allowed, named := n.faults.Nodes[e.kind]
 	row := e.kind.row()
@@ -18,6 +20,7 @@ func (n *nemesis) chooseTarget(e *episode) bool {
 	return row.chooseTarget(n, e, allowed)
 }
 
+// targetCore chooses the nodes that FaultCore removes for good, so that a quorum, the core, remains.
 func targetCore(n *nemesis, e *episode, _ []string) bool { return n.drawLost(e) }
 
 func targetNode(_ *nemesis, e *episode, allowed []string) bool {
@@ -37,6 +40,7 @@ func targetPair(n *nemesis, e *episode, allowed []string) bool {
 	return true
 }
 
+// targetConnections chooses the two nodes whose connections the fault breaks.
 func targetConnections(n *nemesis, e *episode, allowed []string) bool {
 	n.choosePair(e, allowed)
 	if e.side%2 == 1 {
@@ -46,7 +50,8 @@ func targetConnections(n *nemesis, e *episode, allowed []string) bool {
 	return true
 }
 
-// chooseSet splits the nodes into two sets. Answer 0 separates the first node from the others.
+// chooseSet splits the nodes into two sets, and returns one of the sets. If e.where is 0, it separates the first node
+// from the other nodes.
 func (n *nemesis) chooseSet(e *episode, allowed []string) (set []string) {
 	bits := min(len(allowed), 15)
 	subsets := 1<<bits - 1 // without the empty set
@@ -98,6 +103,7 @@ func (n *nemesis) choosePair(e *episode, allowed []string) {
 	e.to = others[e.where/len(allowed)%len(others)]
 }
 
+// coverPair makes the episode affect the link from e.from to e.to and, with bothWays, the reverse link.
 func (e *episode) coverPair(bothWays bool) {
 	there, back := Link{e.from, e.to}, Link{e.to, e.from}
 	if bothWays {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -61,7 +62,7 @@ func drain(env core.Env, e core.Endpoint) error {
 	}
 }
 
-// fill writes to a file until its node stops. Failures are expected.
+// fill keeps writing to a file until its node stops. It ignores errors, because disk faults are expected.
 func fill(env core.Env) {
 	for size := int64(0); env.Sleep(env.Context(), 100*time.Millisecond) == nil; {
 		f, err := DiskOf(env).Create("log")
@@ -106,7 +107,7 @@ func TestFaultsOfAClockThatNobodyReadsHaveNoEffect(t *testing.T) {
 	counts := w.FaultCounts()
 	for _, kind := range []FaultKind{FaultWallSkew, FaultWallDrift, FaultWallJump} {
 		require.Positive(t, counts[kind].Injected, kind)
-		require.Zero(t, counts[kind].Biting, kind)
+		require.Zero(t, counts[kind].Biting, kind) // Biting counts the episodes that affected something
 	}
 }
 
@@ -153,7 +154,8 @@ func TestRecordedRunReplaysWithAllItsFaults(t *testing.T) {
 	require.Empty(t, replayer.NeverAsked())
 }
 
-// zeroes answers 0 to the questions that its field "of" selects, and gives the seed's answer to the others.
+// zeroes is a Chooser that takes the default 0 for the choices that its field "of" selects, and follows the seed for
+// all other choices.
 type zeroes struct {
 	choice.Seeded
 	of func(choice.Choice) bool
@@ -166,6 +168,7 @@ func (z zeroes) Choose(c choice.Choice) int {
 	return z.Seeded.Choose(c)
 }
 
+// Setting the choice of an episode to 0 removes that episode, and leaves all other episodes as they are.
 func TestAnswerZeroRemovesOnlyItsOwnEpisode(t *testing.T) {
 	summary := func(of func(choice.Choice) bool) []string {
 		w := chatter(zeroes{choice.NewSeeded(5), of}, everyFault())
@@ -189,6 +192,7 @@ func TestAnswerZeroRemovesOnlyItsOwnEpisode(t *testing.T) {
 	}
 }
 
+// As in swarm testing, each seed enables about half of the kinds of fault.
 func TestSwarmTurnsKindsOffBySeed(t *testing.T) {
 	faults := everyFault()
 	faults.NoSwarm = false
@@ -212,7 +216,7 @@ func TestFaultsStopAndAllIsHealed(t *testing.T) {
 			for _, n := range w.nodes {
 				require.True(t, n.Up() || w.net.lostForGood[n.name], n.name)
 				require.False(t, n.Paused())
-				require.Zero(t, n.steady)
+				require.Zero(t, n.steady) // the drift of the monotonic clock
 				require.Zero(t, n.wall.drift)
 			}
 		})
@@ -235,7 +239,8 @@ func TestOnlyNamedNodesCrash(t *testing.T) {
 	}
 }
 
-func TestWhatCrashedForGoodIsNotRestartedByAnEarlierCrash(t *testing.T) {
+// The end of a temporary crash must not restart a node that has crashed permanently in the meantime.
+func TestAPermanentlyCrashedNodeIsNotRestarted(t *testing.T) {
 	w := NewWorld(Config{Stalls: Quiet()})
 	node := w.AddNode("a", asleep)
 	n := &nemesis{world: w}
@@ -250,7 +255,8 @@ func TestWhatCrashedForGoodIsNotRestartedByAnEarlierCrash(t *testing.T) {
 	require.False(t, node.Up())
 }
 
-// leaver has a node that takes the given time to stop, and a nemesis that requests its shutdown for 5 s.
+// leaver returns a World with a node that needs the time takes to shut down. At 1 s, a nemesis requests the node's
+// shutdown, in an episode that ends at 6 s. The function then runs as the workload.
 func leaver(takes time.Duration, then func(w *World, node *Node)) *World {
 	w := NewWorld(Config{Stalls: Quiet()})
 	node := w.AddNode("a", func(env core.Env) {
@@ -270,10 +276,10 @@ func leaver(takes time.Duration, then func(w *World, node *Node)) *World {
 	return w
 }
 
-func TestStoppedNodeBootsWhenItAndTheEpisodeAreOver(t *testing.T) {
+func TestStoppedNodeBootsAfterBothItsShutdownAndTheEpisodeEnd(t *testing.T) {
 	for _, c := range []struct {
 		name         string
-		takes, boots time.Duration
+		takes, boots time.Duration // how long the shutdown takes, and when the node must boot again
 	}{
 		{"it ends first", 2 * time.Second, 6 * time.Second},
 		{"the episode ends first", 20 * time.Second, 21 * time.Second},
@@ -312,6 +318,7 @@ func TestStopDoesNotRestartANodeThatCrashesWhileStopping(t *testing.T) {
 	}))
 }
 
+// Protocols may rely on the monotonic clocks of two nodes drifting apart by less than 10 %.
 func TestSteadyClocksDriftApartByLessThanTheMargin(t *testing.T) {
 	hardest := steadyDrifts[strengths-1]
 	require.Less(t, float64(million+hardest)/float64(million-hardest), 1.1)

@@ -85,14 +85,14 @@ type network struct {
 	records     map[string][]string // set by SetAddresses
 	inOrder     []*link             // links in the order of their first use, in which they are all processed
 	addresses   addressBook
-	listened    uint64 // number of endpoints so far
-	effects     []*effect
+	listened    uint64    // the number of endpoints opened so far
+	effects     []*effect // the current disturbances of links
 	rules       []*Rule
 	nemeses     []*nemesis
 	lostForGood map[string]bool // nodes that crashed for good
 	memory      bodyAllocator
 	free        *packet   // packets to reuse
-	weights     [3]uint32 // scratch for one weighted question
+	weights     [3]uint32 // a buffer for the weights of one choice
 	stats       NetworkStats
 }
 

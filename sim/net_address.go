@@ -18,7 +18,7 @@ type bookKey struct {
 // addressBook holds the endpoints by address. The host part of an address is the name of its node.
 type addressBook struct {
 	taken   map[bookKey]*endpoint
-	free    map[portRange]int // no port from firstFreePort up to this one is free
+	free    map[portRange]int // all ports from firstFreePort to just below this port are taken
 	inOrder []*endpoint       // in the order in which they began to listen
 }
 
@@ -31,7 +31,8 @@ const (
 	lastFreePort  = 65535
 )
 
-// claim returns the address that an endpoint of the named node gets for addr. add then takes the address.
+// claim returns the address that an endpoint of the named node gets when it listens on addr. It does not reserve the
+// address; add does.
 func (b *addressBook) claim(node, kind, addr string) (core.Address, error) {
 	if kind != "tcp" && kind != "udp" {
 		return "", fmt.Errorf("%s: listen: network %q: want tcp or udp", node, kind)

@@ -45,6 +45,7 @@ func BenchmarkDeliveredMessage(b *testing.B) {
 	})
 }
 
+// receiveAll receives messages until the node ends. If answer is set, it sends each message back.
 func receiveAll(b *testing.B, env core.Env, answer bool) {
 	e := listen(b, env, "tcp", ":7000")
 	for {

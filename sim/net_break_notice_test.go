@@ -11,12 +11,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// faultless returns a World whose connections lose only the messages whose loss is unavoidable.
+// faultless returns a World that answers each choice of a fault with the default. So a connection that breaks loses
+// only the messages that it cannot deliver.
 func faultless(config NetworkConfig) *World {
 	chooser := zeroes{choice.NewSeeded(1), func(c choice.Choice) bool { return c.Kind == choice.Fault }}
 	return NewWorld(Config{Chooser: chooser, Stalls: Quiet(), Keep: trace.All, Network: config})
 }
 
+// A break notice is what tells the other side of a connection that the connection has broken.
 func TestBreakNoticeArrivesAfterEarlierMessages(t *testing.T) {
 	w := faultless(fixedLatency())
 	w.AddRule("slow", func(p Packet) Verdict {
@@ -37,6 +39,7 @@ func TestBreakNoticeArrivesAfterEarlierMessages(t *testing.T) {
 	require.Equal(t, []string{"first", "slow"}, texts(received))
 }
 
+// The link is held for the time held, and the break notice must arrive between the times from and until.
 func TestBreakNoticeDoesNotPassAHeldLink(t *testing.T) {
 	for _, c := range []struct{ held, from, until time.Duration }{
 		{0, 0, time.Millisecond},
@@ -245,7 +248,7 @@ func TestNodesThatDialEachOtherAtOnceKeepBothConnections(t *testing.T) {
 	require.Equal(t, 2, connected)
 }
 
-func TestEarlierConnectionFromTheSameNodeStillServes(t *testing.T) {
+func TestEarlierConnectionFromANodeIsUsedAfterTheLaterOneCloses(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	var received []got
 	b := w.AddNode("b", sink(w, "tcp", &received))

@@ -5,9 +5,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// Most tests in this file use overLink, in which node a sends the message "first" to node b, and then runs the given
+// function. overLink returns what b has received.
 func TestShortPartitionDelaysAConnectionAndLosesDatagrams(t *testing.T) {
 	for kind, want := range map[string][]string{
 		"tcp": {"first", "lost on udp", "healed"}, "udp": {"first", "healed"},
@@ -85,6 +88,7 @@ func TestPartialPartitionLeavesTheOtherPaths(t *testing.T) {
 	require.EqualValues(t, 1, w.NetworkStats().Dropped[DropPartition])
 }
 
+// A cut connection loses its last messages in flight. How many is a choice of the run.
 func TestCutLosesATailOfDrawnLength(t *testing.T) {
 	lengths := make(map[int]int)
 	for seed := range uint64(60) {
@@ -147,6 +151,7 @@ func TestHalfOpenConnectionLosesMessagesUntilTheKeepAlive(t *testing.T) {
 	require.EqualValues(t, 4, w.NetworkStats().Dropped[DropBroken])
 }
 
+// An indefinite error leaves it unknown whether the message was delivered.
 func TestResetIsIndefiniteAndTheMessageArrivesOrNot(t *testing.T) {
 	arrived := make(map[bool]int)
 	for seed := range uint64(40) {

@@ -8,7 +8,7 @@ import (
 )
 
 // conn is one side of a connection. What is sent at an end travels over its link to the other end. A side is attached
-// once it is registered with its endpoint.
+// once it is registered with its endpoint. A fault may hold a link, which keeps its packets for later, or block it.
 //
 // A connection breaks at one moment (broken), but each side notices it at a different time (noticed). Until then the
 // side considers the connection open, and what it sends is lost: the connection is half-open.
@@ -31,23 +31,24 @@ type conn struct {
 	lost           int     // number of packets in transit that are marked as lost
 	noticeFollows  bool    // the notice of the break arrives right after the last packet in transit
 
-	lastDue [core.ClassCount]time.Duration // no packet of the class arrives before the one sent earlier
-	pending [core.ClassCount]int           // sent here and not yet received by the other side's Recv
+	// By priority class: when the latest packet is due; no later packet arrives before it.
+	lastDue [core.ClassCount]time.Duration
+	pending [core.ClassCount]int // sent here and not yet received by the other side's Recv
 
 	// Only a realistic network uses these.
-	path      *tcpPath
-	keeper    keeper
-	handshake *stage // set while the dialer waits for the hello of its peer
+	path      *tcpPath // the model of TCP for what this side sends
+	keeper    keeper   // watches the connection for silence
+	handshake *stage   // set while the dialer waits for the hello of its peer
 }
 
 // peer is a remote endpoint in package internal/base/peers.
 type peer = peers.Peer[*conn]
 
-// TakeTurn implements peers.Connection.
+// TakeTurn implements peers.Connection. It is called when the connection starts to carry the messages to its peer.
 func (e *conn) TakeTurn(turn uint64) { e.sequence = turn }
 
-// connect makes a connection between two endpoints, and returns the dialer's side. Both ends
-// of a loopback connection belong to one endpoint, which sends at the first.
+// connect makes a connection between two endpoints, and returns the dialer's side. dial is the dialer's number for this
+// attempt to connect. Both ends of a loopback connection belong to one endpoint, which sends at the dialer's side.
 func (n *network) connect(dialer, listener *endpoint, dial uint64) *conn {
 	a := n.greet(dialer, listener, dial)
 	a.finishAccepting()
@@ -167,7 +168,8 @@ const (
 	loseAll
 )
 
-// breakConnection breaks the connection now. Neither side knows it yet: see notice.
+// breakConnection breaks the connection now. sentHere and sentThere say what is lost of the packets that this side and
+// the other side have sent. Neither side knows of the break yet: see notice.
 func (e *conn) breakConnection(sentHere, sentThere tailLoss) {
 	if e.broken {
 		return

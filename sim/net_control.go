@@ -7,10 +7,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 )
 
-// The network functions for a scenario's script. The nemesis does the same at random: see Faults.
+// This file has the functions with which a test injects network faults itself. The nemesis injects the same faults at
+// random: see Faults.
 
-// TraceFault adds a fault that a script injects by its own means, such as a full disk of its model, to the faults that
-// a report lists. The methods of World and Node trace their faults themselves.
+// TraceFault adds a fault that a test injects by its own means, such as a full disk in its fake storage, to the faults
+// that a report lists. The methods of World and Node trace their faults themselves.
 func (w *World) TraceFault(description string) { w.net.traceFault(description) }
 
 // SetLink configures one direction between two nodes, from now on. Packets in transit keep their latency.
@@ -91,8 +92,9 @@ func (w *World) Release(key Link) {
 	}
 }
 
-// Cut breaks every connection between two nodes. Of the packets in transit from a to b the last few are lost,
-// a recorded choice; from b to a, all are lost. a notices the break at once, b when a notice has arrived.
+// Cut breaks every connection between two nodes. Of the packets in transit from a to b, the last few are lost; their
+// number is a recorded choice. All packets from b to a are lost. Node a notices the break at once, and node b when a
+// notice of it has arrived.
 func (w *World) Cut(a, b string) {
 	w.net.traceFault("cut " + a + " " + b)
 	for _, side := range w.net.connections(Link{a, b}) {

@@ -7,6 +7,7 @@ func (n *network) deliver(p *packet) {
 		n.drop(p, DropUnheard)
 		return
 	}
+	// A packet with p.to belongs to a TCP connection, and p.to is the receiving side. Any other packet is a datagram.
 	if p.to != nil {
 		if p.to.accepting != nil {
 			p.to.early.push(p)
@@ -31,8 +32,8 @@ func (n *network) deliver(p *packet) {
 	target.notifier.notify(n.world, p.cause)
 }
 
-// receives reports whether this side still reads from the connection: it does not know of a break, and has
-// received nothing that its peer sent later on another connection.
+// receives reports whether this side still reads from the connection: it has not noticed that the connection is broken,
+// and has received nothing that its peer sent later on another connection.
 func (e *conn) receives() bool {
 	if e.noticed {
 		return false

@@ -13,10 +13,10 @@ import (
 type dial struct {
 	from     *endpoint
 	to       core.Address
-	number   uint64
-	forward  *link
+	number   uint64 // the number of the dial, from peers.NextDial
+	forward  *link  // the link from the dialer to the listener
 	backward *link
-	timeout  *ticket
+	timeout  *ticket // the timer that ends the dial
 	done     bool
 	err      error // why the dial failed; nil if it has made a connection
 	waiters  []*notifier

@@ -10,7 +10,8 @@ import (
 // recovers arrives no later than the slowest packet sent at that moment. Otherwise a link that was slow for some
 // milliseconds would disturb the cluster for half a minute after the last fault.
 
-// transit is something without a message that travels over links: a dial and its response, or the notice of a break.
+// transit is a network event that travels over links but carries no message: a dial and its response, or the notice
+// that a connection has broken.
 type transit struct {
 	ticket ticket
 	path   []*link
@@ -35,8 +36,9 @@ func (l *link) slowest() time.Duration {
 	return longest
 }
 
-// hasten is called when the latency of links has become shorter.
+// hasten moves forward the arrival of everything in transit. It is called when the latency of links has become shorter.
 func (n *network) hasten() {
+	// A lane is one direction of a connection, for one class of messages.
 	type lane struct {
 		side  *conn
 		class core.Class

@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// slowUntil makes all links very slow until a virtual time.
+// slowUntil makes all links very slow, from now until the given virtual time has passed.
 func slowUntil(w *World, end time.Duration) {
 	slow := slowLink(strengths - 1)
 	slow.covers = func(Link) bool { return true }
@@ -19,7 +20,7 @@ func slowUntil(w *World, end time.Duration) {
 
 // Messages that are in transit when a slow link recovers arrive within the link's normal latency, and the packets of
 // each class stay in order.
-func TestWhatIsUnderWayArrivesSoonAfterTheLinkRecovers(t *testing.T) {
+func TestMessagesInTransitArriveSoonAfterTheLinkRecovers(t *testing.T) {
 	const recovers, slowest = 2 * time.Second, 1500 * time.Microsecond
 	late := 0 // messages that were in transit for longer than the normal latency
 	seeds(t, 20, func(seed uint64) {
@@ -93,6 +94,7 @@ func TestADialOverASlowLinkEndsInTime(t *testing.T) {
 		latest  time.Duration // when the dial has ended
 		fails   bool
 	}{
+		// "One" in these names is a link.
 		"one that recovers":  {latency: time.Millisecond, slow: true, latest: time.Second + 2*time.Millisecond},
 		"one without faults": {latency: 2 * time.Second, latest: 3 * time.Second, fails: true},
 	} {

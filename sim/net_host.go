@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// host is a machine at one IP address. Only a realistic network tells the hosts of a node apart.
+// host is a machine at one IP address. A node gets a new host when it restarts after Vanish. Only a realistic network
+// (NetworkConfig.Realistic) tells the hosts of a node apart.
 type host struct {
 	node  string
 	moves int // how often the node has changed its address; negative for an address that never had a machine
@@ -120,7 +121,8 @@ func (e *endpoint) lookUp(name string, found func([]*host)) {
 	e.net.after(r.takes, func() { found(hosts) })
 }
 
-// hostsOf returns the addresses of a name, after some dead ones. An unknown name has none.
+// hostsOf returns the hosts that a name resolves to, preceded by the given number of dead addresses. An unknown name
+// resolves to no host.
 func (n *network) hostsOf(name string, dead int) (hosts []*host) {
 	nodes := n.records[name]
 	if len(nodes) == 0 && n.world.Node(name) != nil {
@@ -137,7 +139,7 @@ func (n *network) hostsOf(name string, dead int) (hosts []*host) {
 }
 
 // Place implements peers.Placer: it returns an ID of the machine and address at which the endpoint listens. On a
-// realistic network all machines are clones, with one host name and one address to listen on.
+// realistic network all machines have the same host name and listen on the same address, as cloned machines do.
 func (e *endpoint) Place() string {
 	if !e.net.config.Realistic {
 		return string(e.addr)

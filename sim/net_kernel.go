@@ -29,8 +29,9 @@ func (n *network) choose(s *choice.Stream, alternatives int, weights []uint32) i
 }
 
 // nodeDown is called when a node has crashed: nothing listens at its addresses any more, and packets not yet
-// transmitted are lost. Its peers notice the crash when a notice has arrived or, if the machine crashed too,
-// after their keep-alive or by a reset once it has rebooted.
+// transmitted are lost. If only the process has crashed, its peers learn of it from a notice that the connection is
+// broken. If the machine has crashed too, they learn of it when their keep-alive times out, or from a reset once the
+// machine has rebooted.
 func (n *network) nodeDown(node *Node) {
 	for _, e := range n.endpointsOf(node) {
 		e.closeConnections(func(side *conn) { side.crash(node.host.state != hostUp) })

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/windtunnel/windtunnel/core"
 	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/core"
 )
 
 // sentNote is a message that the sender passed to the network without an error.
@@ -22,7 +23,7 @@ type sentNote struct {
 type orderRun struct {
 	world    *World
 	sent     []sentNote
-	refused  map[uint64]bool // definite errors
+	refused  map[uint64]bool // the messages whose Send has said that they were certainly not delivered
 	received map[core.Class][]uint64
 }
 
@@ -104,8 +105,9 @@ func isDefinite(err error) bool {
 	return ok && send.Definite
 }
 
+// Of the messages of each class (priority), a connection may lose only the last ones. It never reorders or repeats one.
 func TestWhatATCPConnectionDeliversIsAPrefixOfEachClassAndNothingTwice(t *testing.T) {
-	broke := 0
+	broke := 0 // the number of messages that were lost with a broken connection
 	rapid.Check(t, func(t *rapid.T) {
 		r := newOrderRun(t)
 		r.send(t, 80)

@@ -9,7 +9,7 @@ import (
 // packet is a message in transit, with its bytes and delivery time. Packets are reused: the code that removes
 // a packet from the last list that holds it returns it to network.free.
 type packet struct {
-	ticket ticket // never zeroed: the schedule may hold a stale item of it
+	ticket ticket // schedules the delivery; never zeroed, since the schedule may hold a stale item that refers to it
 	net    *network
 	link   *link
 	to     *conn        // "tcp": the receiving end of its connection
@@ -24,7 +24,7 @@ type packet struct {
 	unsent   int           // bytes that a link with limited bandwidth still has to transmit
 	delay    time.Duration // latency set by a rule; negative if there is none
 	heldBack time.Duration // added to the latency of a reordered datagram
-	lost     bool          // part of a lost tail: dropped when it is due
+	lost     bool          // among the last packets in flight when its connection broke: dropped when it is due
 
 	earlier, later *packet // in transit from the same end, in the order of sending
 	next           *packet // in the one queue that holds it: transmission, hold, inbox or free

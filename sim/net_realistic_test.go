@@ -11,15 +11,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// stream is a realistic World in which node a sends a message to a name every 100 ms, and nodes b and c receive.
+// stream is a World with a realistic network (see NetworkConfig.Realistic), in which node a sends a message to a host
+// name every 100 ms. Nodes b and c receive.
 type stream struct {
 	*World
-	b, c     []got
+	b, c     []got // the messages that each node has received
 	refusals []error
 	sender   *endpoint
 }
 
-const streamLength = 400
+const streamLength = 400 // the number of messages
 
 func newStream(t *testing.T, seed uint64, to core.Address) *stream {
 	config := fixedLatency()
@@ -58,9 +59,9 @@ func TestOutageOfARealisticConnectionUnderEachFault(t *testing.T) {
 	b := func(f func(*Node)) func(*World) { return func(w *World) { f(w.Node("b")) } }
 	for name, c := range map[string]struct {
 		begin, end        func(*World)
-		lasts             time.Duration
-		shortest, longest float64
-		loses             bool
+		lasts             time.Duration // the fault's duration, in seconds
+		shortest, longest float64       // the bounds of the longest gap between two messages, in seconds
+		loses             bool          // whether messages are lost
 	}{
 		"backoff extends a short outage":         {partition, (*World).Heal, 1, 1.1, 2.3, false},
 		"nothing flows without acknowledgements": {noAcknowledgements, (*World).Heal, 2, 1.5, 4, false},
@@ -122,6 +123,7 @@ func TestALookupHasItsOwnTimeout(t *testing.T) {
 	require.Less(t, failing.Node("a").resolver.lookups, uint64(50), "dials back off")
 }
 
+// An endpoint's place ID tells apart machines on which the same address may exist; see peers.Placer.
 func TestPlaceIDSurvivesAProcessCrashButNotAMachineCrash(t *testing.T) {
 	w := fixedNet(1, NetworkConfig{Realistic: true})
 	var places []string

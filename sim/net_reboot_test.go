@@ -34,5 +34,6 @@ func TestARebootedMachineResetsItsOldConnections(t *testing.T) {
 		return after
 	}
 	require.Less(t, servedAfter(choice.NewSeeded(1)), 300*time.Millisecond)
+	// A replay without recorded choices stands for a failure file that lacks the choice of the reset.
 	require.Greater(t, servedAfter(choice.NewReplayer(nil, nil)), 4*time.Second, "a stored run without the reset")
 }

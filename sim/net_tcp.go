@@ -16,7 +16,8 @@ type segment struct {
 	frame   frame
 }
 
-// frame is what a connection carries besides messages. Frames take no bandwidth, are not held, and are not traced.
+// frame is what a connection carries besides messages. Frames take no bandwidth, are not delayed by World.Hold, and are
+// not traced.
 type frame uint8
 
 const (
@@ -32,7 +33,7 @@ const (
 type tcpPath struct {
 	side       *conn
 	sender     tcptime.Sender[segment]
-	blackHoled bool
+	blackHoled bool // the connection silently loses all segments
 }
 
 // outgoing returns the tcpPath of this side. It creates the paths of both sides on first use, because only a realistic
@@ -63,6 +64,8 @@ func (s *tcpPath) Carries() bool {
 	return !s.blackHoled && s.side.other.endpoint.host.state == hostUp && s.side.link.carries()
 }
 
+// Responded is called when the peer's kernel responds to a segment. conn.noticed says that a side knows that the
+// connection is broken or closed.
 func (s *tcpPath) Responded() {
 	if e := s.side; e.other.noticed && !e.noticed {
 		e.endpoint.net.after(e.other.link.typicalLatency(), e.receiveEnd) // the closed peer responds with a TCP reset
@@ -94,7 +97,7 @@ func (l *link) carries() bool {
 	return true
 }
 
-// typicalLatency is the median.
+// typicalLatency returns the median latency of the link.
 func (l *link) typicalLatency() time.Duration { return l.current.Latency.at(latencyLevels / 2) }
 
 // drawTimer chooses a time within a range.
@@ -127,7 +130,7 @@ func (e *conn) sendFrame(kind frame) {
 	w.scheduleAt(&f.ticket, w.now+e.link.typicalLatency(), netRank, w.event)
 }
 
-// segmentDue is called when a new segment of this side is due at the other.
+// segmentDue is called when a new segment of this side is due to arrive at the other side.
 func (e *conn) segmentDue(next segment) { e.outgoing().sender.Send(next) }
 
 // stopRetransmitting drops the segments that have not arrived. If one of them is a message, all later packets in

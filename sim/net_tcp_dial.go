@@ -35,8 +35,8 @@ func (d *dial) connect(hosts []*host) {
 	})
 }
 
-// shakeHands exchanges hellos. The listener uses the connection as soon as it has the dialer's hello, even if its own
-// hello never reaches the dialer.
+// shakeHands exchanges hellos, the first frames of a connection. The listener uses the connection as soon as it has the
+// dialer's hello, even if its own hello never reaches the dialer.
 func (d *dial) shakeHands(listener *endpoint) {
 	var side *conn
 	e, number := d.from, d.from.peers.NextDial()
@@ -89,7 +89,8 @@ func (d *dial) fail(reason string) {
 	d.end(err)
 }
 
-// stage is a part of a dial or a probe. It ends once, with the endpoint that has responded or with a reason.
+// stage is one part of a dial, or of a probe that checks whether a peer is reachable. It ends once, with the endpoint
+// that has responded or with the reason for its failure.
 type stage struct {
 	from    *endpoint
 	timeout *ticket
@@ -123,8 +124,8 @@ func (s *stage) links(to *host) (forward, backward *link) {
 	return s.from.net.link(Link{s.from.node.name, to.node}), s.from.net.link(Link{to.node, s.from.node.name})
 }
 
-// exchange sends a segment to a host until it arrives, or until a response returns. timeout is the wait before each
-// retransmission.
+// exchange sends a TCP segment to a host, and retransmits it until it arrives or, if returns is set, until a response
+// has come back. Then it calls then. timeout is the wait before each retransmission.
 func (s *stage) exchange(to *host, returns bool, timeout func(retransmissions int) time.Duration, then func()) {
 	net, own := s.from.net, s.from.host
 	forward, backward := s.links(to)

@@ -13,7 +13,7 @@ import (
 // keeper watches one side of a connection for silence.
 type keeper struct {
 	liveness peers.Liveness
-	dialled  core.Address // empty if the peer has dialled
+	dialled  core.Address // the address that this side has dialled; empty if the peer has dialled
 	received peers.Traffic
 	sent     bool // this side has sent something since the last check
 	probing  bool // a probe has connected to the peer
@@ -102,8 +102,9 @@ func (e *conn) probe(byName bool) {
 	}
 }
 
-// replaceIfStuck dials again if a listener responds to a probe, while the old connection's count of received pongs is
-// still equal to pongs.
+// replaceIfStuck is called when a probe has connected to a listener. pongs is the number of pongs that the silent
+// connection had received when the probe began. If the listener responds, and the connection has still received no
+// further pong after a grace period, the connection is closed and dialled again.
 func (e *conn) replaceIfStuck(listener *endpoint, pongs uint64) {
 	k, from, connected := &e.keeper, e.endpoint, e.endpoint.net.now()
 	replace := func() {

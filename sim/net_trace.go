@@ -6,9 +6,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// The network's events. Numbers are hashed; text is made only if the trace is kept.
+// This file adds the network's events to the trace. Their numbers always go into its hash; their text is made only if
+// the run keeps its events for a report.
 
-// traceSend records a send, with its bytes, as the packet's cause.
+// traceSend records that a packet is sent, and hashes its bytes. The event becomes the cause of the packet's later
+// events.
 func (n *network) traceSend(p *packet, sender *Node) {
 	w := n.world
 	p.cause = w.emit(&sender.lane, trace.Send, w.event, uint64(p.class), uint64(len(p.body)))

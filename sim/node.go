@@ -16,19 +16,19 @@ type Node struct {
 	world       *World
 	name        string
 	boot        func(core.Env)
-	lane        trace.Lane
-	env         *env // nil while the node is down
-	incarnation int  // the number of the current incarnation, or of the last one if the node is down
+	lane        trace.Lane // names the node in the trace
+	env         *env       // nil while the node is down
+	incarnation int        // the number of the current incarnation, or of the last one if the node is down
 
 	paused      bool
 	pausedSince time.Duration   // when the node was paused
-	delayed     time.Duration   // see Delayed
-	delays      []time.Duration // when each fault at a call site began that is delaying a task of the node
+	delayed     time.Duration   // for how long pauses and other delays have kept its tasks from running; see Delayed
+	delays      []time.Duration // the start time of each injected delay of a call that now blocks a task of the node
 	ready       []*task         // tasks that became ready while the node was paused
 	stalls      *StallWeights   // nil: tasks are never late
 	wall        wallClock
 	stalled     uint64 // steps of its tasks that were late
-	drifted     uint64 // see countDrift
+	drifted     uint64 // timers that clock drift has affected; see countDrift
 	steady      int64  // drift of the monotonic clock, in parts per million
 	disk        *Disk  // nil until the disk is first used
 	identity    *core.Peer

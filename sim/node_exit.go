@@ -12,8 +12,9 @@ import (
 // does. Call it from a task of the node, where its main function would exit: after a failed sync, for example. It does
 // not return.
 //
-// The machine keeps running. So the peers notice that their connections are closed, and what was not synced stays
-// readable, although a later crash may lose it. A fault that takes the node down meanwhile decides when it boots.
+// The node's simulated operating system keeps running. So the peers notice that their connections are closed, and what
+// was not synced stays readable, although a later crash may lose it. If a fault takes the node down during the
+// downtime, that fault decides when the node boots.
 func Exit(of core.Env, downtime time.Duration) {
 	if detector.Built {
 		defer detector.Hide().Restore()

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/frames"
 )
 
-// These begin the keys of failures of core.Rules. The name of the rule follows.
+// These are the prefixes of the keys of failures of core.Rules. The name of the rule follows.
 const (
 	keyInvariant  = "invariant: "
 	keyObligation = "obligation: "
@@ -29,8 +29,8 @@ type nodeRules struct {
 	wake *signal // wakes the node's event loop; nil without a loop
 
 	afterStep, beforeSleep []func()
-	owed                   []obligation
-	mayWake                bool // the loop may be woken spuriously
+	owed                   []obligation // obligations that were not done at the last check
+	mayWake                bool         // the loop may be woken spuriously
 	ended                  bool
 }
 
@@ -83,8 +83,8 @@ func (r *nodeRules) Assert(holds bool, name string) {
 	}
 }
 
-// FailRule is like a failed Assert, with a line of values. The roles of the load tester call it through a helper. If
-// key is not empty, it replaces the key that follows from the name.
+// FailRule is like a failed Assert, with a line of values. The load tester's gate, manager and worker call it through a
+// helper. If key is not empty, it replaces the key that follows from the name.
 func (r *nodeRules) FailRule(key, name, values string) {
 	if r.ctx.Err() == nil {
 		r.env.world.Fail(cmp.Or(key, keyInvariant+name), r.describeBroken(name, callers()[1:])+"\n"+values)
@@ -138,7 +138,7 @@ func (r *nodeRules) WakesBy(at core.Instant) bool {
 	return wakes
 }
 
-// DescribeLateLoop says why WakesBy is false. The roles of the load tester call it, too.
+// DescribeLateLoop says why WakesBy is false. The load tester's gate, manager and worker call it, too.
 func (r *nodeRules) DescribeLateLoop(at core.Instant) string {
 	return fmt.Sprintf("expected the loop to wake within %v, but %s", max(at.Sub(r.env.Now()), 0), r.describeLoop())
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// flusher writes a change a second after it was made. It also polls, so none of its possible mistakes is visible from
-// outside.
+// flusher is a background loop that writes each change one second after it was made, or has a deliberate mistake. It
+// also wakes every minute, so with a mistake it still writes, only later. The tests show that core.Rules detect it.
 type flusher struct {
-	mistake string
-	owes    bool
+	mistake string // "no notification", "no timer", "returns" (after one write), or empty
+	owes    bool   // each change is declared as an obligation
 
 	env     core.Env
 	wake    core.Signal
@@ -68,6 +68,7 @@ func (f *flusher) run(config sim.Config) *sim.World {
 }
 
 func TestAnObligationNeedsATaskOrTimer(t *testing.T) {
+	// blamed has the task that the failure names for each mistake.
 	blamed := map[string]string{"no notification": "writer", "no timer": "flusher", "returns": "writer"}
 	for mistake, task := range blamed {
 		failure := (&flusher{mistake: mistake, owes: true}).run(sim.Config{Keep: 1}).Failure()
@@ -100,7 +101,7 @@ func TestASpuriousWakeUpRevealsALostWakeUp(t *testing.T) {
 	require.Contains(t, failure.Message, "after a step of n/writer, it sets an earlier timer")
 }
 
-func TestALoopThatRoundsItsSleepUpHasLostNoWakeUp(t *testing.T) {
+func TestRoundingASleepUpIsNotReportedAsALostWakeUp(t *testing.T) {
 	for seed := range uint64(20) {
 		w := sim.NewWorld(sim.Config{Chooser: choice.NewSeeded(seed), SpuriousWakeUps: true, Stalls: sim.Quiet()})
 		w.Workload(w.AddNode("n", nil), "neighbour", func(env core.Env) {
@@ -123,6 +124,7 @@ func TestALoopThatRoundsItsSleepUpHasLostNoWakeUp(t *testing.T) {
 	}
 }
 
+// Each case maps the key of the expected failure, or "" for none, to the program of a node.
 func TestWhenRulesAreChecked(t *testing.T) {
 	for want, body := range map[string]func(env core.Env){
 		"invariant: balanced": func(env core.Env) {

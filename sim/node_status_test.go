@@ -57,7 +57,7 @@ func TestDelayedCountsPausesAndStalls(t *testing.T) {
 			_ = signal.Wait(n.env.Context(), core.Forever)
 			ended = true
 		})
-		wait(30 * ms) // its start and its timer were late
+		wait(30 * ms) // the task's start and its timer were each stalled by 10 ms
 		require.Equal(t, 23*ms, n.Delayed())
 		signal.Notify()
 		wait(11 * ms)

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// pair runs drive as the workload of node "a", beside node "b".
+// pair runs a World of two nodes: "a" has drive as its workload, and "b" runs the program boot.
 func pair(
 	t *testing.T, seed uint64, boot func(core.Env), drive func(w *World, env core.Env, b *Node),
 ) *World {
@@ -44,7 +44,7 @@ func TestNodeThatCrashesItselfStopsThere(t *testing.T) {
 	require.Equal(t, 1, steps)
 }
 
-func TestRestartIsBootAgainWithoutMemory(t *testing.T) {
+func TestRestartBootsWithANewClockAndANewSeed(t *testing.T) {
 	var booted []core.Instant
 	var draws []uint64
 	pair(t, 1, func(env core.Env) {
@@ -134,7 +134,7 @@ func TestNodeThatPausesItselfStopsWhenItNextWaits(t *testing.T) {
 	require.Equal(t, time.Second, woke)
 }
 
-func TestStopEndsTheContextOnly(t *testing.T) {
+func TestStopCancelsTheContextButTheNodeStaysUp(t *testing.T) {
 	stopped := false
 	pair(t, 1, func(env core.Env) {
 		err := env.Sleep(env.Context(), core.Forever)
@@ -150,7 +150,7 @@ func TestStopEndsTheContextOnly(t *testing.T) {
 	})
 }
 
-func TestSlowNodeIsLateMoreOften(t *testing.T) {
+func TestSlowNodeIsDelayedMoreOften(t *testing.T) {
 	late := func(slow bool) (n int) {
 		w := NewWorld(Config{})
 		a := w.AddNode("a", func(core.Env) {})
@@ -171,7 +171,7 @@ func TestSlowNodeIsLateMoreOften(t *testing.T) {
 	require.InDelta(t, 500, late(true), 100)
 }
 
-func TestTasksWithOneNameHaveStreamsOfTheirOwn(t *testing.T) {
+func TestTasksWithTheSameNameHaveSeparateChoiceStreams(t *testing.T) {
 	recorder := choice.NewRecorder(choice.NewSeeded(1))
 	w := NewWorld(Config{Chooser: recorder, Stalls: Quiet()})
 	n := w.AddNode("n", func(core.Env) {})
@@ -187,7 +187,7 @@ func TestTasksWithOneNameHaveStreamsOfTheirOwn(t *testing.T) {
 	}
 }
 
-func TestQuietScheduleIsFirstComeFirstServed(t *testing.T) {
+func TestDefaultScheduleIsFirstComeFirstServed(t *testing.T) {
 	var order []int
 	w := NewWorld(Config{Chooser: choice.NewReplayer(nil, nil)})
 	n := w.AddNode("n", func(core.Env) {})

@@ -62,6 +62,7 @@ type Exchange struct {
 // f must not block.
 func (w *World) ObserveMessages(f func(Exchange)) { w.taps = append(w.taps, f) }
 
+// exchange passes a sent or received message to the functions that ObserveMessages has registered.
 func (e *env) exchange(m core.Message, received bool) {
 	e.acts("sends a message")
 	for _, tap := range e.world.taps {

@@ -50,7 +50,7 @@ func find(t *testing.T, w *World, kind trace.Kind) int {
 	return 0
 }
 
-func TestScanRunsBetweenTasksAndAtTheEnd(t *testing.T) {
+func TestPeriodicCallbackRunsBetweenTasksAndAtTheEnd(t *testing.T) {
 	scans := 0
 	var last uint64
 	w := alone(t, 1, func(w *World, env core.Env) {
@@ -77,7 +77,7 @@ func TestAfterRunsAtItsTime(t *testing.T) {
 	require.Equal(t, []time.Duration{ms, time.Second}, at)
 }
 
-func TestLogLinesStandWhereTheyWereLogged(t *testing.T) {
+func TestLogLinesAreTracedWithTheirTaskAndTime(t *testing.T) {
 	body := func(_ *World, env core.Env) {
 		_ = env.Sleep(env.Context(), 5*ms)
 		env.Log().With("job", "j1").WithGroup("g").Warn("late", "by", 3*ms)

@@ -8,13 +8,17 @@ import (
 // progress is the moment at which a workload task last made progress: it began, it ended, or it got what it waited
 // for, a notification or a message.
 type progress struct {
-	step     uint64
-	at       time.Duration
-	event    uint64
-	arrivals uint64 // World.arrivals, which counts scheduled items, at that moment or up to patience/2 later
+	step  uint64
+	at    time.Duration
+	event uint64
+	// arrivals is the value of World.arrivals, which numbers the scheduled items, at that moment or up to patience/2
+	// later. Items up to this number may still unblock the workload.
+	arrivals uint64
 
-	idleStep uint64        // the last step at which an item with an arrival number up to arrivals was pending
-	idleAt   time.Duration //
+	// idleStep and idleAt are where the count of steps and time without progress begins: at that moment, or at the last
+	// check at which one of those items was pending.
+	idleStep uint64
+	idleAt   time.Duration
 }
 
 // noteProgress records that a workload task has made progress now.
@@ -30,8 +34,8 @@ type patience struct {
 	steps   uint64
 }
 
-// defaultPatience is the rule of KeyStuck: an hour is longer than the timeouts of most programs, and a million steps
-// take seconds, so that nobody has to wait for Config.Limit.
+// defaultPatience decides when a run fails with KeyStuck. An hour is longer than the timeouts of most programs, and a
+// million steps take only seconds, so a stuck run fails long before the default Config.Limit.
 var defaultPatience = patience{time.Hour, 1_000_000}
 
 func (p patience) isOver(idle time.Duration, steps uint64) bool {

@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// The World's patience with a workload that makes no progress is over only after both enough time and enough steps.
 func TestPatienceNeedsTimeAndSteps(t *testing.T) {
 	for _, wait := range []struct {
 		name  string

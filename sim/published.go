@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/inspect"
 )
 
-// keyPublished begins the key of a failure in which a published value has changed. Its type follows.
+// keyPublished begins the key of a failure in which a value has changed after core.Publish has declared it immutable.
+// The value's type follows in the key.
 const keyPublished = "published value changed: "
 
 // maxPublished bounds the values that a run watches. A value is checked for changes when a newer value evicts it, or at
@@ -19,8 +20,8 @@ const maxPublished = 64
 // publication is a call of core.Publish.
 type publication struct {
 	value  any
-	digest uint64
-	lane   string
+	digest uint64 // the hash of the value when it was published
+	lane   string // the name of the task that has published it
 	at     time.Duration
 	site   *frames.Site // nil unless the trace is kept
 }

@@ -15,14 +15,14 @@ import (
 // As in swarm testing, every second run takes no rare branches, so that bugs that small queues would prevent can be
 // found too.
 
-// rareOneIn is the inverse probability of a point, in a run that takes rare branches.
+// rareOneIn says that, in a run that takes rare branches, one in this many points is taken.
 const rareOneIn = 4
 
 // rareState holds what a run has drawn about rare branches.
 type rareState struct {
-	drawn   bool // the value of enabled has been drawn
-	enabled bool
-	answers map[string]bool
+	drawn   bool            // the value of enabled has been drawn
+	enabled bool            // the run takes rare branches
+	answers map[string]bool // for each point that was queried, whether it is taken
 }
 
 // rare implements core.Env.Rare for all nodes.
@@ -48,6 +48,8 @@ func (w *World) drawRare(point string) bool {
 	return w.rareState.enabled && w.chooseRare(" "+point, rareOneIn-1, 1, "takes the rare branch "+point)
 }
 
+// chooseRare makes a yes-or-no choice with the weights no and yes. what is a part of the choice's key, and text
+// describes the choice in reports.
 func (w *World) chooseRare(what string, no, yes uint32, text string) bool {
 	s := w.stream(choice.Config, "rare "+w.config.Rare+what)
 	answer := w.choose(s, 2, []uint32{no, yes})

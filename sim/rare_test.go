@@ -12,8 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// curious runs a World in which two nodes, with two tasks each, query points. It returns each task's answers.
-func curious(t *testing.T, config Config, points ...string) (*World, [][]bool) {
+// queryRarePoints runs a World in which two nodes, with two tasks each, call env.Rare for each point. It returns each
+// task's answers.
+func queryRarePoints(t *testing.T, config Config, points ...string) (*World, [][]bool) {
 	t.Helper()
 	w := NewWorld(config)
 	var answers [][]bool
@@ -39,11 +40,11 @@ func TestARareBranchIsDrawnOnceARunForAllNodes(t *testing.T) {
 	points := []string{"a/small", "a/short", "b/early", "b/late"}
 	taken, none, apart := map[string]int{}, 0, 0
 	for seed := range uint64(200) {
-		w, answers := curious(t, Config{Chooser: choice.NewSeeded(seed), Rare: "toy"}, points...)
+		w, answers := queryRarePoints(t, Config{Chooser: choice.NewSeeded(seed), Rare: "toy"}, points...)
 		for _, others := range answers[1:] {
 			require.Equal(t, answers[0], others, "seed %d", seed)
 		}
-		_, again := curious(t, Config{Chooser: choice.NewSeeded(seed), Rare: "toy"}, points...)
+		_, again := queryRarePoints(t, Config{Chooser: choice.NewSeeded(seed), Rare: "toy"}, points...)
 		require.Equal(t, answers, again, "seed %d", seed)
 		some := false
 		for i, branch := range w.RareBranches() {
@@ -56,7 +57,7 @@ func TestARareBranchIsDrawnOnceARunForAllNodes(t *testing.T) {
 		if !some {
 			none++
 		}
-		_, theirs := curious(t, Config{Chooser: choice.NewSeeded(seed), Rare: "other"}, points...)
+		_, theirs := queryRarePoints(t, Config{Chooser: choice.NewSeeded(seed), Rare: "other"}, points...)
 		if !slices.Equal(answers[0], theirs[0]) {
 			apart++
 		}
@@ -70,20 +71,20 @@ func TestARareBranchIsDrawnOnceARunForAllNodes(t *testing.T) {
 
 func TestNoRareBranchIsTakenWithoutConfigRareOrWithDefaultChoices(t *testing.T) {
 	recorder := choice.NewRecorder(choice.NewSeeded(3))
-	w, answers := curious(t, Config{Chooser: recorder, Stalls: Quiet()}, "a/small")
+	w, answers := queryRarePoints(t, Config{Chooser: recorder, Stalls: Quiet()}, "a/small")
 	require.Equal(t, [][]bool{{false}, {false}, {false}, {false}}, answers)
 	require.Equal(t, []RareBranch{{Point: "a/small"}}, w.RareBranches(), "it is known that it was asked for")
 	for key := range recorder.Answers() {
 		require.NotContains(t, key, "rare", "nothing is drawn")
 	}
-	_, answers = curious(t, Config{Chooser: choice.NewReplayer(nil, nil), Rare: "toy"}, "a/small")
+	_, answers = queryRarePoints(t, Config{Chooser: choice.NewReplayer(nil, nil), Rare: "toy"}, "a/small")
 	require.Equal(t, [][]bool{{false}, {false}, {false}, {false}}, answers, "0 is the quiet answer")
 }
 
 func TestARareBranchIsAChoiceWithAKeyAndADescription(t *testing.T) {
 	nonDefault := map[string]int{"config rare toy 0": 1, "config rare toy a/small 0": 1}
 	recorder := choice.NewRecorder(choice.NewReplayer(nonDefault, nil))
-	w, answers := curious(t, Config{Chooser: recorder, Keep: trace.All, Rare: "toy"}, "a/small", "a/short")
+	w, answers := queryRarePoints(t, Config{Chooser: recorder, Keep: trace.All, Rare: "toy"}, "a/small", "a/short")
 	require.Equal(t, []bool{true, false}, answers[0])
 	require.Equal(t, nonDefault, recorder.Answers())
 	var described []string
@@ -99,7 +100,7 @@ func TestARareBranchIsAChoiceWithAKeyAndADescription(t *testing.T) {
 func TestRareBranchChoicesDoNotChangeOtherChoices(t *testing.T) {
 	others := func(rare string) map[string]int {
 		recorder := choice.NewRecorder(choice.NewSeeded(5))
-		curious(t, Config{Chooser: recorder, Rare: rare}, "a/small", "a/short", "b/early")
+		queryRarePoints(t, Config{Chooser: recorder, Rare: rare}, "a/small", "a/short", "b/early")
 		answers := recorder.Answers()
 		for _, key := range []string{" 0", " a/small 0", " a/short 0", " b/early 0"} {
 			delete(answers, "config rare toy"+key)

@@ -8,8 +8,9 @@ type readyQueue struct {
 	picker  choice.Picker
 	ranker  choice.Ranker // nil: ranks are not needed
 	ready   []choice.Ready
-	tickets []*ticket
-	ranks   []uint16 // the smallest ranks that explain the order so far; only for the ranker
+	tickets []*ticket // the scheduling handle of each task in ready
+	ranks   []uint16  // the smallest ranks that explain the order so far; only for the ranker
+	// the shared resources that were used since the last pick
 	touched choice.Touched
 }
 
@@ -62,7 +63,8 @@ func (l *readyQueue) add(it item) {
 	}
 }
 
-// raiseRanks raises the ranks of the tasks that remain in the queue when something with this rank and arrival runs.
+// raiseRanks is called when something with this rank and arrival number runs. It raises the ranks of the tasks that
+// remain in the queue, so that each sorts after it by (rank, arrival).
 func (l *readyQueue) raiseRanks(rank uint16, arrival uint64) {
 	for i := range l.ranks {
 		minimum := rank

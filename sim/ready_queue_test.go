@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// pickers are choosers that have a Picker.
+// pickers make choosers that have a Picker, which decides which of the ready tasks runs next.
 var pickers = map[string]func(seed uint64) choice.Chooser{
 	"any":  func(seed uint64) choice.Chooser { return anyFirst{choice.NewSeeded(seed), seed} },
 	"last": func(seed uint64) choice.Chooser { return lastFirst{choice.NewSeeded(seed)} },
@@ -142,6 +142,7 @@ func TestFirstComeFirstServedNeedsNoRanks(t *testing.T) {
 	require.Empty(t, recorder.Answers())
 }
 
+// firstFirst picks the task that became ready first.
 type firstFirst struct{ choice.Chooser }
 
 func (f firstFirst) Picker() choice.Picker { return f }

@@ -3,13 +3,13 @@ package sim
 import "slices"
 
 // AfterWorkload calls f once, outside the nodes, when all workload tasks have ended without a failure. If f starts
-// another workload task, the run continues. Use it with EndFaults to check that a system recovers. The run is the same
-// as without f until then. Several functions are called in order, each when the workload that the previous function
-// started has ended.
+// another workload task, the run continues. Use it with EndFaults to check that a system recovers. Until f is called,
+// the run is the same as without f. Several functions are called in order, each when the workload that the previous
+// function started has ended.
 func (w *World) AfterWorkload(f func()) { w.afterWorkload = append(w.afterWorkload, f) }
 
-// EndFaults ends the episodes of Inject early, and drops the episodes that have not begun. It also ends InjectAtSites
-// and every partition, hold and pause, repairs lookups, and removes the rules for packets.
+// EndFaults ends the episodes of Inject early, and drops the episodes that have not begun. It also ends the faults of
+// InjectAtSites and every partition, hold of a link and pause, repairs DNS lookups, and removes the rules of AddRule.
 //
 // What the faults have done remains: delayed packets and tasks are still late, half-open connections stay so until
 // their nodes notice, and clocks that have jumped keep their time. A node that has crashed for good, or by Node.Crash,

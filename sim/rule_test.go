@@ -5,9 +5,11 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// In the tests of this file, overLink sends the message "first" from node a to node b, and then calls its function.
 func TestFirstRuleThatDecidesWins(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	w.AddRule("no opinion", func(Packet) Verdict { return NextRule() })
@@ -39,7 +41,7 @@ func TestFirstRuleThatDecidesWins(t *testing.T) {
 	require.EqualValues(t, 1, w.NetworkStats().Dropped[DropRule])
 }
 
-func TestDroppedPacketBreaksItsConnectionAndWhatWasBeforeItArrives(t *testing.T) {
+func TestDroppedPacketBreaksItsConnectionButEarlierPacketsArrive(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	w.AddRule("drop it", func(p Packet) Verdict {
 		if string(p.Body) == "it" {

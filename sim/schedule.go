@@ -11,8 +11,9 @@ const rankShift = 48
 
 // item is one entry of the schedule: its ticket's owner runs at due, in order of rank and then arrival.
 type item struct {
-	due    time.Duration
-	order  uint64 // rank in the upper 16 bits, arrival below
+	due time.Duration
+	// Rank (the lowest runs first) in the upper 16 bits; below it the arrival number, which counts the items scheduled.
+	order  uint64
 	gen    uint32 // the item is stale unless this is also the ticket's gen
 	ticket *ticket
 }
@@ -40,8 +41,8 @@ func (a *item) before(b *item) bool {
 // usually schedules itself again, and its new item then sifts down from the root instead of up from the end.
 type schedule struct {
 	items []item
-	hole  bool
-	stale int
+	hole  bool // items[0] has been popped, and is not replaced yet
+	stale int  // the number of stale items in the heap
 }
 
 func (s *schedule) push(it item) {

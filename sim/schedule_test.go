@@ -9,6 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
+// The schedule, a heap of timed items, is compared with a slice as its model. An item is live until it is cancelled,
+// which increments the generation (gen) of its ticket.
 func TestSchedulePopsTheEarliestLiveItem(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s schedule
@@ -46,7 +48,7 @@ func TestSchedulePopsTheEarliestLiveItem(t *testing.T) {
 						model[i].ticket.gen = 1
 					}
 				}
-				s.stale = len(s.items) // as if most were stale: sweep at once
+				s.stale = len(s.items) // pretend that most items are stale, so that removeStale acts at once
 				if len(s.items) >= 64 {
 					s.removeStale()
 				} else {

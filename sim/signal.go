@@ -14,7 +14,7 @@ type notifier struct {
 	notified bool
 	cause    uint64 // the event that caused the first pending notification
 	waiter   *task
-	resource choice.Touched
+	resource choice.Touched // the bit by which the scheduler records that a step has used this notifier
 }
 
 // notify wakes the waiter, if any. The notification stays pending until a task consumes it. cause is the event that
@@ -32,10 +32,10 @@ func (n *notifier) notify(w *World, cause uint64) {
 
 // signal is the simulated core.Signal.
 type signal struct {
-	notified detector.Edge
+	notified detector.Edge // tells the race detector that Notify happens before the end of Wait
 	env      *env
 	notifier notifier
-	loop     *loopState // nil unless core.Rules have this signal
+	loop     *loopState // nil unless an event loop that is checked by core.Rules waits for this signal
 }
 
 func (s *signal) Notify() {
@@ -50,7 +50,7 @@ func (s *signal) NotifyUnordered() {
 	}
 	s.env.checkAlive()
 	s.env.acts("notifies a task")
-	s.env.spurious = spuriousWakeUp{} // A callback of the World may give a loop real work, too.
+	s.env.spurious = spuriousWakeUp{} // A notified loop has real work, also if a World callback notifies it.
 	s.notifier.notify(s.env.world, s.env.world.event)
 }
 
@@ -76,5 +76,6 @@ func (s *signal) Wait(ctx context.Context, d time.Duration) error {
 	return err
 }
 
-// Refuses tells the core.Mailbox of this signal to refuse an item.
+// Refuses reports whether the core.Mailbox that uses this signal must refuse an item as if it were full, which is an
+// injected fault.
 func (s *signal) Refuses() bool { return s.env.world.injector.refuseItem() }

@@ -78,8 +78,8 @@ type SiteFault struct {
 	Injected bool
 }
 
-// SiteFaults returns the faults of the sites that the run has visited, and each pair of a site and a change that has
-// overtaken it.
+// SiteFaults returns the faults that were possible at the sites that the run has visited. It also returns an entry for
+// each change that has happened while a task was delayed at a site.
 func (w *World) SiteFaults() (all []SiteFault) {
 	if w.injector == nil {
 		return nil

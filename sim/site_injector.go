@@ -12,7 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// injector injects the SiteFaults of a run. A nil injector injects none, and draws nothing.
+// injector injects the SiteFaults of a run: delays, full queues and failed sends at single call sites of the program. A
+// site is a line together with its two callers. A Change is an event that makes pending work stale, such as a new
+// leader; a delayed task may be held until it has happened. A nil injector injects nothing, and draws nothing.
 type injector struct {
 	SiteFaults
 	world   *World
@@ -21,7 +23,7 @@ type injector struct {
 	changes int           // number of Changes that have happened
 	sites   map[siteKey]*callSite
 	inOrder []*callSite
-	weights []uint32
+	weights []uint32 // a buffer that draw reuses
 }
 
 type siteKey struct {
@@ -34,20 +36,20 @@ type siteOperation uint8
 
 const (
 	continues siteOperation = iota // the task continues after a wait, and may be delayed
-	puts
-	sends
+	puts                           // the task calls Mailbox.Put
+	sends                          // the task calls Send
 )
 
 // callSite is what a run has done at a site.
 type callSite struct {
 	siteKey
 	stream     *choice.Stream
-	visits     int  // number of visits since the last Change
-	changes    int  // injector.changes at the last visit
-	isRecovery bool // first visited after a change
-	repeats    bool // the last visit has had a fault
-	injected   bool
-	overtakers []string
+	visits     int      // number of visits; each Change caps it at routineVisits
+	changes    int      // injector.changes at the last visit
+	isRecovery bool     // first visited after a change
+	repeats    bool     // the last visit has had a fault
+	injected   bool     // some visit has had a fault
+	overtakers []string // the names of the Changes that happened while a task was delayed here
 }
 
 func newInjector(w *World, f SiteFaults) *injector {
@@ -99,8 +101,8 @@ func (n *injector) leavesOut(key siteKey) bool {
 }
 
 // oddsAgainst returns the odds against a fault at the next visit of a site. Faults tend to repeat, as full queues and
-// slow disks do. They are also likelier in a young task, which usually carries one operation that other operations can
-// overtake. Delaying a server's loop would only delay everything alike.
+// slow disks do. They are also likelier in a young task (see youngSteps), which usually handles one operation that
+// other operations can overtake. Delaying a server's loop would only delay everything alike.
 func (s *callSite) oddsAgainst(oneIn int, isYoung bool) int {
 	if s.repeats {
 		return 3

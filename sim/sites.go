@@ -23,7 +23,7 @@ func (w *World) recordsSites() bool { return w.sites != nil && w.current != nil 
 // World and to package rpc.
 const siteFrames = 20
 
-// sites records the lines of code for the report of a failure.
+// sites records the stacks at which tasks wait and act, for the report of a failure.
 type sites struct {
 	all     []trace.Site
 	waiting map[*task]int // the index in all of each task's wait
@@ -32,7 +32,8 @@ type sites struct {
 	nextStack []uintptr
 
 	declared map[taskName][]uintptr // the stacks of the calls of DeclareTask
-	starts   map[*task][]int        // the start of each declared task that has reached no line yet, as indexes in all
+	// For a declared task that has not yet reached the code under test: its start sites in all.
+	starts map[*task][]int
 }
 
 // taskName identifies the tasks of one name in one incarnation of a node.
@@ -57,7 +58,8 @@ func newSites() *sites {
 	}
 }
 
-// add records the caller's place. Equal stacks share their memory.
+// add records the caller's stack as a site of t. fact says what the task does there, or is empty for a wait. Equal
+// stacks share their memory.
 func (s *sites) add(t *task, fact string) {
 	var pcs [siteFrames]uintptr
 	n := runtime.Callers(3, pcs[:])
@@ -91,8 +93,8 @@ func (s *sites) park(t *task) {
 	}
 }
 
-// start records that a new task waits for its first step, at the line of the task that has started it, if any. A
-// declared task starts at its declaration, until add finds the first line of its own.
+// start records that a new task waits for its first step, at the line of the task that has started it, if any. The
+// start of a declared task is shown at its call of DeclareTask, until add sees the task in the code under test.
 func (s *sites) start(t *task) {
 	s.park(t)
 	starter := t.env.world.current
@@ -114,7 +116,7 @@ func (s *sites) resume(t *task) {
 	delete(s.waiting, t)
 }
 
-// end describes the waits that last at the end of a run.
+// end describes the waits that are still pending at the end of a run.
 func (s *sites) end(nodes []*Node) {
 	for _, n := range nodes {
 		if n.env == nil {

@@ -16,21 +16,23 @@ const keyLostWakeUp = "lost wake-up"
 // spuriousOneIn is the inverse probability that a loop is woken when its node becomes idle.
 const spuriousOneIn = 8
 
-// loopState is what is known of the loop of core.Rules.
+// loopState is what the simulator knows of a node's event loop, which the node declares through core.Rules.
 type loopState struct {
 	task   *task // nil until the loop first waits
 	wokeAt core.Instant
 	until  core.Instant // wokeAt, plus the duration of its latest wait
 }
 
-// spuriousWakeUp is a loop that runs for no reason, while no other task of its node has made a step.
+// spuriousWakeUp records that the simulator has woken an event loop for no reason. It is valid while no other task of
+// the node has made a step.
 type spuriousWakeUp struct {
 	task  *task
 	until core.Instant // the earliest time at which the loop's timer would have woken it
 	after string       // the node and task of the node's previous step
 }
 
-// mayWakeLoop wakes a loop for no reason, if the node is idle after the present step.
+// mayWakeLoop may wake an event loop of t's node for no reason, if the node is idle after the present step. A correct
+// loop then finds nothing to do.
 func (t *task) mayWakeLoop() {
 	e, w := t.env, t.env.world
 	if e.spurious.task != nil || len(e.node.delays) > 0 || e.node.paused ||
@@ -56,8 +58,8 @@ func (t *task) isBusy() bool {
 	return t.woken || t.due <= t.env.world.now || t.verb == waitLock || t.verb == waitSend || t.verb == waitDisk
 }
 
-// acts fails the run if the running task has an effect only because it was woken spuriously. Work that the task's timer
-// was about to trigger anyway does not count.
+// acts is called when the running task has an effect, such as sending a message. It fails the run if the task has that
+// effect only because it was woken spuriously. Work that the task's timer was about to trigger anyway does not count.
 func (e *env) acts(effect string) {
 	if s, w := e.spurious, e.world; s.task != nil && s.task == w.current && e.Now().Add(timerTolerance) < s.until {
 		w.Fail(keyLostWakeUp, fmt.Sprintf("sim: %s slept although it had work: woken for no reason after a step of "+

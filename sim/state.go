@@ -30,12 +30,13 @@ func (w *World) State() string {
 	return b.String()
 }
 
-// dues returns when each scheduled ticket is due.
+// dues returns the virtual time at which each scheduled ticket is due. A ticket is the handle by which a task or a
+// packet is scheduled.
 func (w *World) dues() map[*ticket]time.Duration {
 	due := make(map[*ticket]time.Duration)
 	items := w.schedule.items
 	if w.schedule.hole {
-		items = items[1:]
+		items = items[1:] // the root of the heap was already popped
 	}
 	for _, it := range items {
 		if it.ticket.pending && it.gen == it.ticket.gen {

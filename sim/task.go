@@ -16,31 +16,31 @@ import (
 // task is one task of one incarnation of a node. The fields that every step uses come first: with thousands
 // of tasks the cost of a step is the memory that it has to load.
 type task struct {
-	ticket ticket
+	ticket ticket                  // the task's handle in the World's schedule
 	resume func() (struct{}, bool) // resumes the task's coroutine; nil until the first step
 	swap   func(struct{}) bool     // returns to the World; false if the task is stopped instead of resumed
 	env    *env
 
-	goroutine uintptr // see checkCaller
+	goroutine uintptr // identifies the coroutine's goroutine, so that checkCaller can reject calls from others
 
 	woken    bool          // scheduled by what it waited for, not by its own timer
 	held     bool          // ready, while its node is paused
-	ended    bool          //
-	workload bool          //
+	ended    bool          // the task has finished
+	workload bool          // started by World.Workload: the run ends when all such tasks have ended
 	parked   bool          // the task waits under ctx, whose end wakes it
 	verb     waitVerb      // what it waits for, when it is parked
 	due      time.Duration // when its own timer is due, without a stall; core.Forever if it has none
 	parkedAt time.Duration
-	what     string
-	ctx      *simContext // the context under which the task waits, or last waited
-	picks    choice.Stream
-	lane     trace.Lane
-	stalls   choice.Stream
+	what     string        // where the task waits, for messages
+	ctx      *simContext   // the context under which the task waits, or last waited
+	picks    choice.Stream // the choices of the task's rank among the ready tasks
+	lane     trace.Lane    // the name under which the trace shows the task
+	stalls   choice.Stream // the choices of the task's delays
 
 	ctxIndex  int             // the task's index in ctx.waiters
 	done      <-chan struct{} // the Done channel of the wait's context, if the World has to poll it
 	polled    bool            // the task is in World.polledTasks
-	unwinding bool            // see exit
+	unwinding bool            // task.exit has begun to end the task and run its deferred calls
 	lock      *locker         // the lock that the task waits for
 	coroutine *coroutine      // nil until its first step
 	name      string
@@ -83,7 +83,7 @@ func (t *task) waitsFor() string {
 // ranks is the number of different ranks that a ready task may draw. The task with the lowest rank runs first.
 const ranks = 1 << 16
 
-// start makes a task of this node that is ready to run. parent is nil if the test starts it.
+// start makes a task of this node that is ready to run. parent is nil if the test itself starts the task.
 func (e *env) start(name string, parent *task, f func()) *task {
 	w := e.world
 	w.touch(w.resourceBit(&e.resource)) // a task's unique name depends on the node's earlier starts
@@ -151,7 +151,7 @@ func (t *task) run() {
 	returned = true
 }
 
-// call runs the task's function. A stack trace shows its argument, which identifies the goroutine of the task.
+// call runs the task's function. A stack trace shows its argument t, which identifies the goroutine of the task.
 //
 //go:noinline
 func (t *task) call() {
@@ -190,6 +190,7 @@ func (t *task) finish() {
 	}
 }
 
+// addTime returns t + d, or core.Forever if the sum would overflow.
 func addTime(t, d time.Duration) time.Duration {
 	if d > 0 && t > core.Forever-d {
 		return core.Forever

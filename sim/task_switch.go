@@ -23,8 +23,8 @@ func (w *World) resume(t *task) {
 	w.current = nil
 }
 
-// prefetch reads what the next step will probably need, so that it is loaded while this step runs: with
-// thousands of tasks this saves a fifth of a step. It must be called between pop and the next push.
+// prefetch reads what the next step will probably need, so that it is in the CPU cache by then: with thousands of tasks
+// this saves a fifth of a step's time. It must be called between a pop of w.schedule and the next push.
 func (w *World) prefetch() {
 	if t := w.schedule.secondTask(); t != nil {
 		w.fetched = uint64(t.due) + t.stalls.Draws()
@@ -49,9 +49,10 @@ func (t *task) begin() {
 	w.emitCause(&t.lane, trace.Step, t.ticket.cause, 0, 0)
 }
 
-// park makes the running task wait until the virtual time due, or until it is woken. What it waits for must
-// be registered before, so that the code that wakes the task can find it. due may be core.Forever; cause is
-// the cause of a step at due.
+// park makes the running task wait until the virtual time due, or until it is woken. The caller must first register the
+// task with what it waits for, so that the code that wakes the task can find it. due may be core.Forever. verb and what
+// describe the wait for reports. cause is the trace event that counts as the cause of the next step, if the wait lasts
+// until due.
 func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64) {
 	if detector.Built {
 		defer detector.Hide().Restore()
@@ -118,7 +119,8 @@ func (w *World) wake(t *task, cause uint64) {
 	w.schedule.push(item{due: w.now + stall, order: w.order(rank), gen: t.ticket.gen, ticket: &t.ticket})
 }
 
-// drawReady draws how late a task is that becomes ready, and its rank among the tasks that are ready then.
+// drawReady makes the choices for a task that becomes ready: by how much it is delayed, and its rank among the tasks
+// that are ready at the same time. The lowest rank runs first.
 func (w *World) drawReady(t *task) (stall time.Duration, rank uint16) {
 	if w.readyQueue.picker == nil {
 		rank = uint16(t.picks.Ask(w.chooser, ranks, nil))

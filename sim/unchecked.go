@@ -19,8 +19,9 @@ type Unchecked struct {
 	Panics []string
 	// Random says that a node has called Env.Rand, so that one schedule can have several results.
 	Random bool
-	// SharedAt is the line at which test code has first shared memory without order; see Config.IsTestCode. Later data
-	// races between the tasks of the test were not looked for. It is empty if the run has seen no such line.
+	// SharedAt is the line at which test code has first shared memory between tasks without synchronization; see
+	// Config.IsTestCode. Later data races between the tasks of the test were not looked for. It is empty if the run has
+	// seen no such line.
 	SharedAt string
 }
 
@@ -74,7 +75,8 @@ var panicPC = func() (pc uintptr) {
 	panic("sim: find the address of panic")
 }()
 
-// exit ends the calling task when the World unwinds it. runtime.Goexit discards a panic, so that is noted first.
+// exit ends the calling task when the World unwinds it. runtime.Goexit discards a panic that is in progress, so exit
+// first records that panic.
 //
 //go:noinline
 func (t *task) exit() {

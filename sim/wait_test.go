@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// Several notifications without a waiter wake only one later Wait. The helper alone runs a function as the only
+// workload of a World with one node.
 func TestNotificationIsRememberedOnce(t *testing.T) {
 	alone(t, 1, func(_ *World, env core.Env) {
 		signal := env.NewSignal()
@@ -123,6 +125,7 @@ func TestCancelledTimeoutDoesNotFire(t *testing.T) {
 	require.Zero(t, w.Now())
 }
 
+// The children are contexts that the standard package context derives from a simulated context.
 func TestStandardChildrenEndSynchronouslyWithoutGoroutine(t *testing.T) {
 	alone(t, 1, func(_ *World, env core.Env) {
 		before := runtime.NumGoroutine()
@@ -141,6 +144,8 @@ func TestStandardChildrenEndSynchronouslyWithoutGoroutine(t *testing.T) {
 	})
 }
 
+// A foreign context is a context that the standard package context has made. The World does not notice when it is
+// cancelled, so it polls the context, but only while a task waits under it.
 func TestForeignContextIsPolledAndOnlyWhileItIsWaitedFor(t *testing.T) {
 	errStop := errors.New("stop")
 	alone(t, 1, func(w *World, env core.Env) {
@@ -200,7 +205,7 @@ func TestLockIsExclusiveAndPassedOn(t *testing.T) {
 	require.Len(t, winners, 4, "who gets a lock that is passed on is a choice")
 }
 
-func TestUnlockOfAnOpenLockPanics(t *testing.T) {
+func TestUnlockOfAnUnlockedLockPanics(t *testing.T) {
 	failure := failing(t, Config{}, func(_ *World, env core.Env) { env.NewLocker().Unlock() })
 	require.Contains(t, failure.Message, "not locked")
 }
@@ -227,6 +232,8 @@ func lostUpdates(t *testing.T, between func(core.Env)) (lost int) {
 	return lost
 }
 
+// An interleaving point is a call of core.Env at which other tasks may run. Exactly the calls that core.Env documents
+// as such must be interleaving points.
 func TestInterleavingPointsAreThoseOfTheContract(t *testing.T) {
 	points := map[string]func(core.Env){
 		"Yield": func(env core.Env) { env.Yield("between") },

@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// warn records something that the program did and no schedule controls, in a run that keeps its trace. It may
-// explain a failure, and is printed with it, but is not a failure itself.
+// warn records a warning about something that the program did and that no schedule controls. It is called only in a run
+// that keeps its trace. A warning may explain a failure, and is printed with it, but is not a failure itself.
 func (w *World) warn(text string) {
 	if !slices.Contains(w.warnings, text) {
 		w.warnings = append(w.warnings, text)
 	}
 }
 
-// rejectOutsideRun panics if the body of a check runs a World that was not made by its Run.
+// rejectOutsideRun panics if the body of a check runs a World that was not made by check.Run.World.
 func (w *World) rejectOutsideRun() {
 	if !w.unseeded || w.config.KeepTasks {
 		return

@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// A task blocks natively if it waits in Go's own channels or locks, which the simulator cannot see. The watchdog must
+// then abort the World.
 func TestWorldWhoseTaskBlocksNativelyIsGivenUp(t *testing.T) {
 	need.Long(t)
 	release := make(chan struct{})
@@ -67,7 +69,7 @@ func TestWorldWhoseTaskBlocksNativelyIsGivenUp(t *testing.T) {
 	}
 }
 
-func TestObserverThatBlocksIsNamed(t *testing.T) {
+func TestACallbackThatBlocksOutsideATaskIsReported(t *testing.T) {
 	need.Long(t)
 	release := make(chan struct{})
 	defer close(release)
@@ -80,6 +82,7 @@ func TestObserverThatBlocksIsNamed(t *testing.T) {
 	require.Contains(t, f.Message, "waits in a channel")
 }
 
+// The watchdog sets the heartbeat to waiting, and the end of each step sets it back to beating.
 func TestWatchdogIsSilentWhileStepsEnd(t *testing.T) {
 	dog := &watchdog{every: time.Hour}
 	w := NewWorld(Config{StepLimit: time.Minute})
@@ -104,7 +107,7 @@ func TestTheStepLimitIsFiveSecondsByDefault(t *testing.T) {
 	}
 }
 
-func TestAWorldHasReturnedOnlyAfterItsRun(t *testing.T) {
+func TestReturnedIsTrueOnlyAfterRun(t *testing.T) {
 	w, during := NewWorld(Config{}), true
 	w.Workload(w.AddNode("n", func(core.Env) {}), "task", func(core.Env) { during = w.Returned() })
 	require.False(t, w.Returned())

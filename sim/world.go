@@ -26,24 +26,24 @@ type World struct {
 	now       time.Duration
 	step      uint64
 	event     uint64 // the current event: the cause of what follows from it
-	arrivals  uint64
-	resources uint64 // see resourceBit
+	arrivals  uint64 // the number of items scheduled so far; it breaks ties in their order
+	resources uint64 // counts the resources that have got a bit; see resourceBit
 	current   *task  // the task that runs, nil between tasks
 
-	looping uintptr         // the goroutine of the loop; 0 before and after the run
+	looping uintptr         // the goroutine of the event loop; 0 before and after the run
 	abort   chan<- *Failure // see giveUp
-	probe   *probeClock     // nil except in the process of a probe
+	probe   *probeClock     // nil except in a probe, a run that looks for uses of Go's own timers
 
 	urgent     bool // something must be done before the next step
 	failure    *Failure
 	instantEnd uint64        // virtual time must have advanced before this step
 	boundAt    time.Duration // no workload task can exceed its bound before this time
-	progress   progress
-	patience   patience
-	nextScan   uint64 // no scan is due before this step
-	nextCheck  uint64 // the smaller of nextScan and instantEnd: there is nothing to check before it
-	unseeded   bool   // the Config has no Chooser
-	limited    bool   // the Config has a Limit
+	progress   progress      // when a workload task last made progress
+	patience   patience      // how long a workload may make no progress
+	nextScan   uint64        // no scan (a periodic check of an invariant) is due before this step
+	nextCheck  uint64        // the smaller of nextScan and instantEnd: there is nothing to check before it
+	unseeded   bool          // the Config has no Chooser
+	limited    bool          // the Config has a Limit
 	ran        bool
 	closed     bool
 	returned   atomic.Bool // Run has returned, and the World was not aborted
@@ -65,21 +65,21 @@ type World struct {
 	observers     []func(Observation)
 	scans         []*scan
 	scratch       []byte
-	heartbeat     heartbeat
-	codeStacks    *codeStacks // nil unless Config.Stacks
-	sites         *sites      // nil unless all events are kept
-	injector      *injector   // nil without site faults
-	aimers        []*aimer    // one for each kind of fault that is aimed at calls in this run
-	published     []publication
-	taps          []func(Exchange)
+	heartbeat     heartbeat        // shows the watchdog that steps still finish
+	codeStacks    *codeStacks      // nil unless Config.Stacks
+	sites         *sites           // lines of code for the report; nil unless all events are kept
+	injector      *injector        // injects faults at call sites; nil without InjectAtSites
+	aimers        []*aimer         // one for each kind of fault that is aimed at calls in this run
+	published     []publication    // the calls of core.Publish
+	taps          []func(Exchange) // the callbacks of ObserveMessages
 	rareState     rareState
 	warnings      []string
 	races         *raceWatch // nil without -race, or with Config.IgnoreDataRaces
-	hasFinerSteps bool       // see finerPoint
+	hasFinerSteps bool       // tasks may be preempted at additional points; see finerPoint
 	observing     int        // number of the test's callbacks that run within the current task
 
 	unchecked Unchecked // the result of Unchecked, except for what is computed from plans
-	plans     []plan    // the keys of planDone, in order
+	plans     []plan    // the started workloads and the callbacks of After: the keys of planDone, in order
 	planDone  map[plan]bool
 }
 
@@ -181,8 +181,9 @@ func (w *World) Workload(n *Node, name string, f func(core.Env)) {
 	w.urgent = true
 }
 
-// Choose makes a choice outside the nodes: a fault, a size of the cluster. Equal kinds and labels share a
-// stream. alternatives is at least 1; the answer is in [0, alternatives), and 0 is the default.
+// Choose makes a choice outside the nodes, such as a fault or the size of the cluster. Choices with the same kind and
+// label form one numbered sequence, a choice.Stream. alternatives is at least 1; the answer is in [0, alternatives),
+// and 0 is the default.
 func (w *World) Choose(kind choice.Kind, label string, alternatives int) int {
 	return w.chooseOutside(w.stream(kind, label), max(alternatives, 1), nil)
 }

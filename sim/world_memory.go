@@ -7,8 +7,8 @@ import "github.com/windtunnel/windtunnel/sim/choice"
 // serves one World at a time; Close it after the last.
 type Spare struct {
 	idle    []*coroutine
-	items   []item
-	ready   []choice.Ready
+	items   []item         // the buffer of the World's queue of scheduled events
+	ready   []choice.Ready // with tickets, the buffers of its queue of ready tasks
 	tickets []*ticket
 }
 

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+// A Spare lets consecutive Worlds reuse coroutines and memory. A run must have the same trace with it as without it,
+// also after a World that has failed or has never run.
 func TestNothingOfARunIsLeftInItsSpare(t *testing.T) {
 	need.Long(t)
 	spare := new(Spare)

@@ -14,11 +14,11 @@ const batchSize = 32 << 10
 // I/O.
 type batcher struct {
 	queues  [core.ClassCount]bodies
-	credit  [core.ClassCount]int // bytes that the peer's flow-control window still has room for
-	sent    [core.ClassCount]int // bytes of a queue's first message that were already sent as fragments
-	begun   [core.ClassCount]bool
-	control control
-	written [core.ClassCount]load // what was framed since the last call of outbox.collect
+	credit  [core.ClassCount]int  // bytes that the peer's flow-control window still has room for
+	sent    [core.ClassCount]int  // bytes of a queue's first message that were already sent as fragments
+	begun   [core.ClassCount]bool // the begin frame of a queue's first message was sent, and fragments follow
+	control control               // the control frames that are still to be sent
+	written [core.ClassCount]load // messages and bytes framed since the last call of outbox.collect
 }
 
 func newBatcher(window uint32) *batcher {
@@ -29,6 +29,7 @@ func newBatcher(window uint32) *batcher {
 	return b
 }
 
+// add queues the control frames of c, and adds the flow-control credit that the peer has granted.
 func (b *batcher) add(c control) {
 	b.control.ping = b.control.ping || c.ping
 	b.control.pong = b.control.pong || c.pong
@@ -74,6 +75,7 @@ func (b *batcher) fill(out []byte) []byte {
 	return out
 }
 
+// fillControl appends the queued control frames to out. A turn frame carries the connection's sequence number.
 func (b *batcher) fillControl(out []byte) []byte {
 	c := &b.control
 	if c.turn > 0 {
@@ -122,13 +124,14 @@ func (b *batcher) frame(out []byte, class core.Class, body []byte) []byte {
 	return out
 }
 
+// done removes the first message of a class from its queue, and counts it as written.
 func (b *batcher) done(class core.Class, bytes int) {
 	b.queues[class].drop()
 	b.written[class].messages++
 	b.written[class].bytes += bytes
 }
 
-// bodies is a queue whose storage is reused when it is empty.
+// bodies is a queue of message bodies whose storage is reused when it is empty.
 type bodies struct {
 	items [][]byte
 	head  int

@@ -40,7 +40,7 @@ func TestBatchIsInOrderOfUrgency(t *testing.T) {
 	require.True(t, b.empty())
 }
 
-func TestCriticalMessageWaitsForOneBatchOfALargeMessage(t *testing.T) {
+func TestLargeMessageDelaysCriticalMessageByOneBatch(t *testing.T) {
 	b := newBatcher(limitCeiling)
 	put(b, core.Low, make([]byte, 4<<20))
 	first := b.fill(nil)
@@ -61,6 +61,7 @@ func TestShortMessagesShareABatch(t *testing.T) {
 	require.Equal(t, 4, batches, "1,000 messages of 108 bytes are four batches of 32 KiB")
 }
 
+// Each class of messages has its own flow control window.
 func TestFullWindowBlocksOnlyItsClass(t *testing.T) {
 	b := newBatcher(100 + messageCost)
 	put(b, core.High, make([]byte, 100), make([]byte, 1))

@@ -23,6 +23,7 @@ func benchNode(b *testing.B, name string) (*transport.Node, core.Endpoint) {
 
 // BenchmarkOneWay sends 100-byte messages one way, with at most a few thousand in flight.
 func BenchmarkOneWay(b *testing.B) {
+	// The sender takes one token from room for each stride messages, and starts with strides tokens.
 	const stride, strides = 1024, 8
 	_, from := benchNode(b, "a")
 	_, to := benchNode(b, "b")

@@ -19,7 +19,7 @@ type Config struct {
 	Role string
 	// Log receives the node's log records. nil discards them.
 	Log *slog.Logger
-	// Observe is called with every event that is passed to Note, by the same task, before Note returns. Calls
+	// Observe is called with every event that is passed to core.Env.Note, by the same task, before Note returns. Calls
 	// from different tasks may overlap. If it is nil, Note writes debug records to Log.
 	Observe func(Observation)
 	// Perturb, if not 0, is the seed of short random delays at Yield and before locks, Send and Recv, for tests
@@ -31,8 +31,8 @@ type Config struct {
 
 	// MessageLimit bounds a message's body, in bytes: 1 to 64 MiB, default core.DefaultMessageLimit.
 	MessageLimit int
-	// QueueMessages and QueueBytes limit what waits to be written, for each class of each connection. Beyond them
-	// Send returns core.ErrQueueFull. Defaults 16,384 messages and 16 MiB; QueueBytes must be at least
+	// QueueMessages and QueueBytes limit what waits to be written, for each priority class of each connection. Beyond
+	// them Send returns core.ErrQueueFull. Defaults 16,384 messages and 16 MiB; QueueBytes must be at least
 	// MessageLimit.
 	QueueMessages int
 	QueueBytes    int
@@ -136,8 +136,8 @@ func (c Config) validate() error {
 	return nil
 }
 
-// grantSize returns the number of bytes that Recv takes before as many are granted to the peer again. Grants are
-// infrequent, but early enough that a message of any size fits into the peer's remaining window.
+// grantSize returns the number of bytes that Recv takes before it grants the peer credit to send as many again. Grants
+// are infrequent, but early enough that a message of any size fits into the peer's remaining window.
 func (c Config) grantSize() int { return min(c.Window/4, c.Window-c.MessageLimit-messageCost) }
 
 // checkName makes sure that names cannot be confused with addresses (no ':') and that log lines are readable.

@@ -23,19 +23,19 @@ type conn struct {
 	dead     chan struct{} // closed when the connection has ended
 	ending   sync.Once
 
-	dialled  core.Address   // empty if the peer has dialled
+	dialled  core.Address   // the address that this node has dialled; empty if the peer has dialled
 	reads    atomic.Uint64  // reads of the socket that have returned data
 	pongs    atomic.Uint64  // pongs received
-	sent     atomic.Bool    // data was written since the last check
-	probing  atomic.Bool    // a probe has connected to the peer
+	sent     atomic.Bool    // data was written since the last call of checkSilence
+	probing  atomic.Bool    // a second connection, which probes whether the peer is alive, has been made
 	liveness peers.Liveness // only checkSilence uses it
 
-	window [core.ClassCount]atomic.Int64 // bytes that the peer may still send
+	window [core.ClassCount]atomic.Int64 // flow control: bytes that the peer may still send, by message class
 	// Guarded by the inbox's lock:
 	taken  [core.ClassCount]int // bytes that Recv took and that are not yet granted again
 	fenced bool                 // the inbox accepts no more messages from this connection
 
-	turn uint64 // the connection's turn as reported by the peer; only the reader uses it
+	turn uint64 // this connection's sequence number (see TakeTurn), as the peer reports it; only the reader uses it
 }
 
 func newConn(e *endpoint, socket net.Conn, theirs hello, who identity, dialled core.Address) *conn {
@@ -76,6 +76,7 @@ func (c *conn) consumed(m core.Message) int {
 	return grant
 }
 
+// grant allows the peer to send more bytes of a message class.
 func (c *conn) grant(class core.Class, bytes int) {
 	c.window[class].Add(int64(bytes)) // before the peer can know of the grant
 	c.out.notify(func(control *control) { control.grant[class] += uint32(bytes) })

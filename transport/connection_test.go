@@ -21,7 +21,8 @@ import (
 // rawDials numbers the dials of the fake peers in these tests.
 var rawDials atomic.Uint64
 
-// skipTurn reads the frame with the connection's sequence number (its turn), which a node sends first.
+// skipTurn reads the frame of kind "turn", which has the connection's sequence number. A node sends it before its first
+// message.
 func skipTurn(t *testing.T, socket net.Conn) {
 	const turn, size = 9, 8
 	frame := make([]byte, 8+size)
@@ -30,7 +31,8 @@ func skipTurn(t *testing.T, socket net.Conn) {
 	require.Equal(t, rawFrame(turn, 0, size), frame[:8])
 }
 
-// rawHello returns the hello frame of a fake peer, written byte by byte.
+// rawHello returns the hello frame of a fake peer that speaks the protocol versions low to high. The raw helpers write
+// the wire format by hand, independently of the code under test.
 func rawHello(low, high uint16, endpoint uint64, name string) []byte {
 	payload := []byte("wtun")
 	payload = binary.LittleEndian.AppendUint16(payload, low)
@@ -49,6 +51,7 @@ func rawFrame(kind, class byte, length uint32, payload ...byte) []byte {
 	return append(binary.LittleEndian.AppendUint32([]byte{kind, class, 0, 0}, length), payload...)
 }
 
+// rawWhole is the kind of a frame that has a whole message.
 const rawWhole = 6
 
 // rawDial connects to a node and sends hello, which may be empty.
@@ -137,7 +140,7 @@ func TestPeersWithoutAValidHelloAreRefused(t *testing.T) {
 }
 
 func TestPeerThatBreaksTheProtocolLosesItsConnection(t *testing.T) {
-	const part, begin = 8, 7
+	const part, begin = 8, 7 // the kinds of the frames of a fragmented message
 	for name, frames := range map[string][]byte{
 		"unknown kind":       rawFrame(99, 0, 0),
 		"unknown class":      rawFrame(rawWhole, 9, 0),
@@ -157,8 +160,7 @@ func TestPeerThatBreaksTheProtocolLosesItsConnection(t *testing.T) {
 	}
 }
 
-// TestPeerThatIgnoresTheWindowLosesItsConnection: the node never calls Recv, so it must not hold more than the
-// window.
+// The node never calls Recv, so it must not hold more than its flow-control window.
 func TestPeerThatIgnoresTheWindowLosesItsConnection(t *testing.T) {
 	log := newRecords()
 	n := newNode(t, transport.Config{Name: "n", MessageLimit: 1000, Log: log.logger()})

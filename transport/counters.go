@@ -10,7 +10,7 @@ import (
 type Counters struct {
 	MessagesSent     uint64 // handed to a socket
 	BytesSent        uint64 // with framing
-	Writes           uint64 // system calls that wrote them
+	Writes           uint64 // system calls that wrote the messages
 	MessagesReceived uint64 // put into an inbox
 	BytesReceived    uint64 // with framing
 

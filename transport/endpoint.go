@@ -80,6 +80,7 @@ func newEndpoint(n *Node, listener net.Listener) *endpoint {
 	return e
 }
 
+// inUse wraps an error in core.ErrAddressInUse if it is EADDRINUSE.
 func inUse(err error) error {
 	if errno.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%w: %w", core.ErrAddressInUse, err)

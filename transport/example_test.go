@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// Two nodes in one process, over loopback TCP. The same boot function would run in a simulated World.
+// This example runs two nodes in one process, over loopback TCP. The same code would run on nodes of a simulated World.
 func Example() {
 	server, err := transport.New(transport.Config{Name: "server"})
 	if err != nil {

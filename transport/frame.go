@@ -19,29 +19,29 @@ const headerSize = 8
 type kind uint8
 
 const (
-	kindHello  kind = 1 // payload: a hello; the first frame of each side
+	kindHello  kind = 1 // payload: the handshake message (type hello); the first frame of each side
 	kindReject kind = 2 // payload: the reason for refusing a dialler, as text
 	kindPing   kind = 3 // asks for a pong; length 0
 	kindPong   kind = 4 // length 0
-	kindWindow kind = 5 // length: bytes of class that are granted to the peer, in addition to earlier grants
+	kindWindow kind = 5 // flow control; length: how many more bytes of this class the peer may send
 	kindWhole  kind = 6 // payload: a message
 	kindBegin  kind = 7 // length: the size of a message whose fragments follow
 	kindPart   kind = 8 // payload: the next fragment of the class's message
-	kindTurn   kind = 9 // payload: u64, the sequence number of this connection; before its first message
+	kindTurn   kind = 9 // payload: u64, this connection's sequence number; sent before its first message
 )
 
 const (
 	fragmentSize  = 32 << 10 // a longer message is sent in fragments of this size
-	helloCeiling  = 1 << 10  // bytes of a hello's or reject's payload
-	windowCeiling = 1 << 31
-	turnSize      = 8
+	helloCeiling  = 1 << 10  // the maximum payload of kindHello and kindReject, in bytes
+	windowCeiling = 1 << 31  // the maximum length of kindWindow
+	turnSize      = 8        // the size of kindTurn's payload
 )
 
 var errProtocol = errors.New("protocol violated")
 
 type header struct {
 	kind   kind
-	class  core.Class
+	class  core.Class // the priority class of the message
 	length uint32
 }
 

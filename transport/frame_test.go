@@ -61,6 +61,7 @@ func TestHelloOfALaterVersionIsUnderstood(t *testing.T) {
 	require.Equal(t, plainHello(), got)
 }
 
+// A hello of version 1 lacks the last fields. It must still be parsed, so that the error can name the peer's versions.
 func TestHelloOfVersion1IsReadSoThatItsVersionsCanBeNamed(t *testing.T) {
 	whole := plainHello().append(nil)
 	got, err := parseHello(whole[:len(whole)-dialSize-len(helloEnd)])

@@ -24,14 +24,14 @@ type hello struct {
 	low, high uint16 // versions that the sender supports
 	endpoint  uint64 // random id of the sending endpoint, drawn when it opened: identifies a restarted process
 	limit     uint32 // maximum length of a message that it accepts, in bytes
-	window    uint32 // initial window of each class, in bytes
+	window    uint32 // initial flow-control window of each priority class, in bytes
 	name      string
 	role      string
 	dial      uint64 // the dialler's number for this dial, from 1; 0 from the accepting side
 }
 
 const (
-	helloFixed = len(helloMagic) + 2 + 2 + 8 + 4 + 4
+	helloFixed = len(helloMagic) + 2 + 2 + 8 + 4 + 4 // the size of the fields before the name
 	dialSize   = 8
 
 	// helloEnd makes a server of a text protocol respond to a hello immediately, so that the dialler can recognize

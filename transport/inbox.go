@@ -22,7 +22,7 @@ type inbox struct {
 // heartbeats would keep a node from ever receiving work.
 const maxPassed = 32
 
-// receivedMessage is a message and the connection that its window belongs to.
+// receivedMessage is a message and the connection that it came on, whose flow-control window it counts against.
 type receivedMessage struct {
 	from *conn
 	body []byte

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// testInbox returns an empty inbox, and a function that creates a connection of a peer.
 func testInbox(t *testing.T) (*inbox, func(p *peer) *conn) {
 	n, err := New(Config{Name: "n"})
 	require.NoError(t, err)
@@ -73,6 +74,7 @@ func TestAFloodOfUrgentMessagesLeavesRoomForOthers(t *testing.T) {
 	require.Equal(t, [core.ClassCount]int{maxPassed, 0, 1, 1}, taken)
 }
 
+// A grant is a flow-control credit: the receiver lets its peer send more bytes, after Recv has taken as many.
 func TestGrantsLeaveRoomForTheLongestMessage(t *testing.T) {
 	for _, c := range []Config{
 		Config{Name: "a"}.withDefaults(),

@@ -58,8 +58,9 @@ func (c *conn) checkSilence() {
 	}
 }
 
-// replaceIfStuck probes the peer at an address. It dials again if the peer responds there, while this connection's
-// count of received pongs is still equal to pongs.
+// replaceIfStuck probes the peer at an address, over a new socket. If the peer responds there but not on this
+// connection, it ends this connection and dials again. pongs is the connection's count of received pongs before the
+// probe.
 func (c *conn) replaceIfStuck(address string, pongs uint64) {
 	e, keepAlive := c.endpoint, c.endpoint.node.config.KeepAlive
 	if c.probing.Load() {

@@ -127,7 +127,7 @@ func onFakeNetwork(t *testing.T, test func(*testing.T, *fakeNetwork)) {
 	})
 }
 
-// reaches requires that a message to the name arrives at a server.
+// reaches requires that a message to "name:1" arrives at the given server.
 func (n *fakeNetwork) reaches(t *testing.T, server string) {
 	t.Helper()
 	require.NoError(t, n.client.Send(t.Context(), "name:1", core.Message{}))
@@ -201,6 +201,7 @@ func TestASlowLookupIsNamedAndAwaited(t *testing.T) {
 	})
 }
 
+// A place ID identifies where an endpoint listens: see peers.Place.
 func TestPlaceIDSurvivesARestartOnlyIfTheNetworkNamespaceIsKnown(t *testing.T) {
 	first, _ := pair(t)
 	restarted := newEndpoint(first.node, first.listener)

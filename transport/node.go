@@ -24,7 +24,7 @@ type Node struct {
 	env     env
 	booted  time.Time
 	rand    *rand.Rand
-	perturb *perturber
+	perturb *perturber // adds random delays; nil unless Config.Perturb asks for them
 	count   counters
 
 	context context.Context

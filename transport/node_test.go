@@ -119,7 +119,7 @@ func TestConfigErrorsNameFieldValueAndBound(t *testing.T) {
 	}
 }
 
-func TestPanicInATaskEndsTheNodeLoudly(t *testing.T) {
+func TestPanicInATaskEndsTheNodeAndIsReported(t *testing.T) {
 	log := newRecords()
 	n := newNode(t, transport.Config{Name: "n", Log: log.logger()})
 	other := make(chan struct{})
@@ -139,6 +139,7 @@ func TestPanicInATaskEndsTheNodeLoudly(t *testing.T) {
 	require.ErrorIs(t, err, core.ErrClosed)
 }
 
+// fact is an event for Env.Note.
 type fact string
 
 func (f fact) AppendText(b []byte) []byte { return append(b, f...) }
@@ -214,8 +215,8 @@ func TestStopNamesTasksThatItHadToEnd(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	over, end := context.WithCancel(context.Background())
 	end()
-	var patience sync.WaitGroup
-	patience.Go(func() { // Stop's deadline passes when only the task that ignores it is left
+	var patience sync.WaitGroup // cancels the context of Stop
+	patience.Go(func() {        // Stop's deadline passes when only the task "stubborn" is left
 		for strings.Contains(n.Wait(over).Error(), "obedient") {
 			runtime.Gosched()
 		}
@@ -225,7 +226,7 @@ func TestStopNamesTasksThatItHadToEnd(t *testing.T) {
 	patience.Wait()
 }
 
-func TestWaitNamesWhatIsLeft(t *testing.T) {
+func TestWaitNamesTheTasksThatStillRun(t *testing.T) {
 	n, release := newNode(t, transport.Config{Name: "n"}), make(chan struct{})
 	n.Env().Go("native", func() { <-release })
 	n.Kill()

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// signed is the proof for a text, in ASN.1.
+// signed is the proof that a node has signed a text. It is encoded in ASN.1.
 type signed struct {
 	Signature []byte
 	Chain     [][]byte // the signer's certificates, its own first
@@ -23,7 +23,8 @@ type signed struct {
 // signingPrefix keeps a signature for a text from being valid in TLS, which uses the same key.
 const signingPrefix = "windtunnel signed text\x00"
 
-// Sign implements peers.Notary.
+// Sign implements peers.Notary. It signs a text with the key of the node's TLS certificate, and returns the proof, or
+// nil if it cannot sign.
 func (e *endpoint) Sign(text []byte) []byte {
 	if e.node.config.TLS == nil {
 		return nil
@@ -48,7 +49,7 @@ func (e *endpoint) Sign(text []byte) []byte {
 	return proof
 }
 
-// Signer implements peers.Notary.
+// Signer implements peers.Notary. It returns who has signed the text, or false if the proof is not valid.
 func (e *endpoint) Signer(text, proof []byte) (core.Peer, bool) {
 	var s signed
 	if _, err := asn1.Unmarshal(proof, &s); err != nil || e.node.config.TLS == nil {

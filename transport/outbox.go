@@ -17,21 +17,22 @@ type outbox struct {
 	wake                  chan struct{} // capacity 1; wakes the idle writer
 
 	mu       sync.Mutex
-	idle     bool // the writer waits on wake
-	draining bool // accepts no more messages; the writer ends when all are written
-	gone     bool
+	idle     bool                  // the writer waits on wake
+	draining bool                  // accepts no more messages; the writer ends when all are written
+	gone     bool                  // the connection has ended
 	queued   [core.ClassCount]load // unwritten messages, here and in the writer's batcher
 	incoming [core.ClassCount][][]byte
 	control  control
 }
 
+// load is an amount of messages: their number and their total size.
 type load struct{ messages, bytes int }
 
 // control has the control frames that are sent before all messages, and the flow-control credit (grants) that the
 // reader passes to the writer.
 type control struct {
 	ping, pong bool
-	// This connection's sequence number, to be sent to the peer; 0 if there is none to send.
+	// turn is the sequence number of this connection, to be sent to the peer; 0 if there is none to send.
 	turn    uint64
 	grant   [core.ClassCount]uint32 // bytes to grant to the peer
 	granted [core.ClassCount]int    // bytes that the peer has granted

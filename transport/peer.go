@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// peer is a remote endpoint. Its Inbound is guarded by the inbox's lock, and all other fields by the endpoint's lock.
+// peer is the state of a remote endpoint. Its field Inbound is guarded by the inbox's lock, and all other fields by the
+// local endpoint's lock.
 type peer = peers.Peer[*conn]
 
 var errReplaced = errors.New("the peer has connected anew")
@@ -34,7 +35,7 @@ func (e *endpoint) attach(c *conn, greeting peers.Greeting[*conn]) error {
 		return errReplaced
 	}
 	if replaced != nil {
-		e.inbox.fence(replaced) // before the new connection can deliver anything
+		e.inbox.fence(replaced) // refuse its messages before the new connection can deliver any
 	}
 	e.conns[c] = struct{}{}
 	c.start()
@@ -46,7 +47,7 @@ func (e *endpoint) attach(c *conn, greeting peers.Greeting[*conn]) error {
 	return nil
 }
 
-// abandon ends a handshake that failed.
+// abandon releases what a failed handshake has reserved.
 func (e *endpoint) abandon(greeting peers.Greeting[*conn]) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

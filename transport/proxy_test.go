@@ -20,7 +20,7 @@ type proxy struct {
 	gate   chan struct{} // closed while bytes may pass
 }
 
-// pipe is one connection through the proxy.
+// pipe is one connection through the proxy. near leads to the dialler, and far to the target.
 type pipe struct{ near, far net.Conn }
 
 func newProxy(t *testing.T, target core.Address) *proxy {
@@ -82,6 +82,7 @@ func (p *proxy) copy(pipe *pipe, from, to net.Conn) {
 	pipe.end(false)
 }
 
+// passing returns a channel that is closed once bytes may pass.
 func (p *proxy) passing() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -95,6 +96,7 @@ func (p *proxy) stall() {
 	p.gate = make(chan struct{})
 }
 
+// release ends a stall.
 func (p *proxy) release() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -123,6 +123,7 @@ func (r *reader) turn(h header) error {
 	return nil
 }
 
+// unexpected converts io.EOF to io.ErrUnexpectedEOF, for a read in the middle of a frame.
 func unexpected(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
@@ -136,7 +137,7 @@ func (r *reader) open(class core.Class, cost int) bool {
 	return r.conn.window[class].Add(-int64(cost)) >= 0
 }
 
-// errMoved says that the peer sends on another connection, so that messages on this one would be out of order.
+// errMoved says that the peer sends on another connection, so that messages on this connection would be out of order.
 var errMoved = errors.New("peer moved to another connection")
 
 // deliver puts the collected messages into the inbox. It returns false if the connection is no longer needed.

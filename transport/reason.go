@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/errno"
 )
 
-// reason returns a short text that says why no connection could be made. err itself remains the Cause.
+// reason returns a short text that says why no connection could be made, for the Reason of a core.UnreachableError.
 func (e *endpoint) reason(err error, r *route) string {
 	var (
 		name   *net.DNSError

@@ -8,21 +8,21 @@ import (
 
 // reassembly builds messages from the frames of one connection. It does no I/O: the caller reads the bytes.
 //
-// Memory is allocated only within the message limit and the flow-control window of the message's class, so a peer
-// cannot make this side hold more than Window bytes for each class.
+// Memory is allocated only within the message limit and the flow-control window of the message's priority class, so a
+// peer cannot make this side hold more than Window bytes for each class.
 type reassembly struct {
-	limit   uint32
+	limit   uint32 // the maximum size of a message, in bytes
 	partial [core.ClassCount]partialMessage
 }
 
 type partialMessage struct {
 	body []byte
-	got  int
-	open bool
+	got  int  // the number of bytes of body that have been placed
+	open bool // The message has begun, and has not been taken yet.
 }
 
-// place returns the buffer for the payload of a data frame. open takes the bytes of a new message from the
-// window, and returns false if the peer sent more than it was granted.
+// place returns the buffer into which the caller reads the payload of a data frame. The callback open charges a new
+// message to the flow-control window, and returns false if the peer sent more than it was granted.
 func (r *reassembly) place(h header, open func(class core.Class, cost int) bool) ([]byte, error) {
 	p := &r.partial[h.class]
 	switch h.kind {

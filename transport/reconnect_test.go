@@ -12,14 +12,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// greeted is a connection to whose hello the accepting side has responded, but which that side has not attached yet.
+// greeted is an incoming connection after the exchange of hellos, before the endpoint has attached it, that is, made it
+// the peer's current connection.
 type greeted struct {
 	socket   net.Conn
 	theirs   hello
 	greeting peers.Greeting[*conn]
 }
 
-// greetFrom acts as a peer that dials with the number dial, and returns when it has the response to its hello.
+// greetFrom acts as a peer that connects to e, and returns when it has the response to its hello. dial is the sequence
+// number that the peer gives this connection; later connections have higher numbers.
 func greetFrom(t *testing.T, e *endpoint, dial uint64) greeted {
 	t.Helper()
 	here, there := net.Pipe()

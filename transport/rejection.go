@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// The payload of a reject frame is text. Peers act on these two reasons, so their wording is a frozen part of the
-// protocol.
+// A node refuses a connection with a reject frame, whose payload is the reason as text. Peers act on these two reasons,
+// so their wording is a frozen part of the protocol.
 const (
 	// NeedsCertificate is the reason that a node without a certificate gets if it connects to a node with TLS.
 	NeedsCertificate   = "connections to this node need a certificate"

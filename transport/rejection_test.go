@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// Released versions send these payloads.
+// A rejection is the text with which a node refuses a connection. Released versions send these texts.
 func TestRejectionsDecodeToSentinels(t *testing.T) {
 	for payload, want := range map[string]struct{ permanent, needsCertificate bool }{
 		"too many connections":                        {false, false},

@@ -18,7 +18,7 @@ type route struct {
 	err       error         // why the last attempt failed, an UnreachableError; nil after a success
 	failures  int           // the number of failed attempts in a row
 	earliest  time.Time     // no attempt before this time
-	suggested []string      // replaces the lookup of the next attempt; usually nil
+	suggested []string      // addresses that the next attempt uses in place of a DNS lookup; usually nil
 	stage     atomic.Uint32 // the stage of the current or last attempt
 }
 

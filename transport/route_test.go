@@ -29,7 +29,7 @@ func pair(t *testing.T) (from, to *endpoint) {
 
 // A Send that found no connection may start to dial only after another Send's dial has ended. Dialling again
 // would replace a working connection and lose its messages.
-func TestSendThatComesLateToTheDialUsesItsConnection(t *testing.T) {
+func TestSendReusesTheConnectionOfADialThatHasJustEnded(t *testing.T) {
 	from, to := pair(t)
 	require.NoError(t, from.Send(context.Background(), to.Addr(), core.Message{}))
 	c, err := from.reach(context.Background(), to.Addr())

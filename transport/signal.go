@@ -31,7 +31,7 @@ func (s *signal) Wait(ctx context.Context, d time.Duration) error {
 	}
 	defer s.waiting.Store(false)
 	s.node.exitIfDead()
-	s.node.perturb.delay()
+	s.node.perturb.delay() // a random delay, if a test has asked for it
 	if s.takePending() {
 		return nil
 	}

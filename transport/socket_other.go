@@ -4,8 +4,8 @@ package transport
 
 import "net"
 
-// tune does nothing where the kernel's unsent bytes cannot be bounded.
+// tune does nothing. On Linux, it limits the data that a socket has accepted but not yet sent.
 func tune(net.Conn) {}
 
-// networkStack returns "": the network stack has no known identifier here.
+// networkStack returns "". On Linux, it identifies the kernel and the network namespace of this process.
 func networkStack() string { return "" }

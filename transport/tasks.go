@@ -73,8 +73,8 @@ func (e env) Go(name string, f func()) {
 	go n.run(name, f)
 }
 
-// run runs a task. It is one of the three places where recover is allowed. After a panic the node's state may be
-// inconsistent, so the whole node ends, as in a crash, which other nodes can handle.
+// run runs a task, and recovers from its panic. The node's state may then be inconsistent, so the whole node ends, as
+// in a crash, which other nodes can handle.
 func (n *Node) run(name string, f func()) {
 	defer n.tasks.end(name)
 	defer func() {

@@ -72,7 +72,7 @@ func TestBothSidesOfARefusalGetItsReason(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		from, to      *transport.TLS
-		sent, refused string // the reason at each side
+		sent, refused string // the error of the sender, and the log text of the receiver
 	}{
 		"by the node that was dialled": {
 			secured(t, "a"), refusing("b"), `the peer refuses the connection: "not you"`, "not you",

@@ -37,9 +37,9 @@ func TestRealEnvironmentKeepsTheContract(t *testing.T) {
 
 // realWorld runs scripts on goroutines and loopback TCP.
 type realWorld struct {
-	perturb uint64
-	limit   int
-	window  int // 0 means the default for the limit
+	perturb uint64 // the seed of random delays; 0 means none
+	limit   int    // the maximum size of a message
+	window  int    // the size of the flow-control window; 0 means the default for the limit
 	tls     *transport.TLS
 }
 
@@ -148,6 +148,7 @@ func (r *realRun) Release(_ core.Env, a, b string) { r.both(a, b, (*proxy).relea
 
 func (r *realRun) JumpWall(core.Env, string, time.Duration) { panic("declared as impossible") }
 
+// both applies f to the proxies of both directions between two nodes.
 func (r *realRun) both(a, b string, f func(*proxy)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

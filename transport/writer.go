@@ -6,8 +6,8 @@ import (
 	"runtime"
 )
 
-// write is the writer's goroutine. It writes what is queued, the most urgent class first, with one system call
-// for each batch.
+// write is the goroutine that writes to the connection. It writes the queued messages, the most urgent priority class
+// first, with one system call for each batch.
 func (c *conn) write() {
 	defer c.endpoint.node.network.Done()
 	batch, buffer := newBatcher(c.hello.window), []byte(nil)
@@ -27,7 +27,7 @@ func (c *conn) write() {
 			c.closeWrite()
 			return
 		}
-		if batch.control.ping { // idle: thousands of idle connections must not each hold a buffer
+		if batch.control.ping { // Only idle connections ping, and thousands of them must not each hold a buffer.
 			buffer = nil
 			batch.releaseEmptyQueues()
 		}
@@ -43,6 +43,7 @@ func (c *conn) write() {
 	}
 }
 
+// wrote updates the counters after a batch was written.
 func (c *conn) wrote(batch *batcher, bytes int) {
 	messages := 0
 	for class := range batch.written {

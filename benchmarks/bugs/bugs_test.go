@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
+// A subject is a store or a server that the benchmark searches. It needs a test with and a test without its safest
+// setting, and a version in go.mod.
 func TestEachSubjectHasItsTestsAndIsPinned(t *testing.T) {
 	t.Chdir(filepath.Join("..", clusters))
 	pinned, err := os.ReadFile("go.mod")
@@ -35,7 +37,7 @@ func TestEachSubjectHasItsTestsAndIsPinned(t *testing.T) {
 	}
 }
 
-func TestTheFlagOnlyFailsIfItSelectsNothing(t *testing.T) {
+func TestFlagOnlyIsAnErrorIfItSelectsNothing(t *testing.T) {
 	chosen, err := choose(stores, "bolt,sql")
 	require.NoError(t, err)
 	require.Len(t, chosen, 2)
@@ -63,6 +65,8 @@ func TestResultWithoutTotalsIsAnError(t *testing.T) {
 	require.ErrorContains(t, err, "no totals")
 }
 
+// A search has found a known bug only if a failure's message has the bug's symptom. Under hardPlan, the plan for bugs
+// that are hard to find, finding nothing is no error.
 func TestABugIsKnownByItsSymptom(t *testing.T) {
 	b := bug{symptom: "is missing"}
 	require.NoError(t, b.judge(outcome{failures: []failure{{Message: "message 3 is missing"}}}, libraryPlan))
@@ -72,6 +76,7 @@ func TestABugIsKnownByItsSymptom(t *testing.T) {
 }
 
 func TestResultsThatPointToADefectInWindtunnelAreErrors(t *testing.T) {
+	// found has a confirmed failure, but only without the safest setting.
 	found := [2]outcome{1: {failures: []failure{{confirmed: true}}}}
 	require.NoError(t, judge([]row{{outcomes: found}, {outcomes: found, same: 5, runs: 5}}))
 	require.ErrorContains(t, judge([]row{{}}), "nothing was found")
@@ -79,6 +84,7 @@ func TestResultsThatPointToADefectInWindtunnelAreErrors(t *testing.T) {
 	require.ErrorContains(t, judge([]row{{outcomes: found, same: 4, runs: 5}}), "4 of 5 runs")
 }
 
+// check confirms a failure of a store with a build that has no simulator. It must judge as cluster.Store does.
 func TestAnOrdinaryBuildIsCheckedAsInTheSearch(t *testing.T) {
 	// store returns a fake program that starts with record 0. If keeps is set, each write stores one more record. fails
 	// names the operation that fails, if any: "read" or "write".
@@ -105,6 +111,7 @@ func TestAnOrdinaryBuildIsCheckedAsInTheSearch(t *testing.T) {
 	require.Equal(t, control.StoreIsBroken, check(lost(false), store(true, "write")))
 }
 
+// Wrong fixes, such as a sleep or a retry, only hide a bug. Each must be inserted at the right line, and parse.
 func TestWrongFixesAreGeneratedAtTheirLines(t *testing.T) {
 	s, err := parseSource("package a\nfunc f() {\nc := make(chan int, 1)\nif late() {\nfail()\n}\n}\nfunc g() {}\n")
 	require.NoError(t, err)

@@ -14,8 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// confirm reports whether an ordinary build of a store's program shows a failure, too. It runs the program on a copy of
-// the disk that the power cut has left. For a panic, it runs the program with a failing sync instead.
+// confirm reports whether a failure that the search has found in a store also shows in an ordinary build of the store's
+// program. It runs the program on a copy of the disk that the power cut has left. For a panic, it runs the program with
+// a failing sync instead.
 func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failure) (bool, error) {
 	if f.EndedNode == "" && f.Store == nil {
 		return false, nil
@@ -46,7 +47,7 @@ func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failur
 	return how == f.Store.Verdict, nil
 }
 
-// maxFailedSync is how many of a program's first syncs confirmPanic tries to fail.
+// maxFailedSync is how many of a program's first syncs confirmPanic makes fail, one in each run.
 const maxFailedSync = 10
 
 // confirmPanic reports whether a program panics on an empty disk when strace makes one of its first syncs fail.
@@ -81,7 +82,7 @@ var (
 // check does what cluster.Store does after a power cut, and returns how the store fails. call runs the program and
 // reports whether its exit code is 0.
 func check(found control.StoreFailure, call func(args ...string) (output string, ok bool)) control.StoreVerdict {
-	var must []int
+	var must []int // the records that the store must have
 	if found.AfterPowerCut {
 		must = found.Lost
 	}

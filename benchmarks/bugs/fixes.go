@@ -19,11 +19,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// fixable is a test that has a bug, and the name of the corrected form of that test.
+// fixable is a test that has a bug, together with the corrected form of that test.
 type fixable struct {
 	bug
 	file       string // relative to the module
-	test, form string
+	test, form string // the names of the test with the bug and of the corrected test
 }
 
 // fixableFiles lists modules, each with a pattern for the files that contain its tests with bugs.
@@ -88,6 +88,7 @@ func (s settings) measureFixes(ctx context.Context) error {
 	return err
 }
 
+// verifyFixes finds a failure of a bug, and prints the verdict of windtunnel verify on each generated fix.
 func (s settings) verifyFixes(ctx context.Context, b fixable) (wrong error) {
 	folder, err := s.copyTests(ctx, b.bug)
 	if err != nil {
@@ -120,7 +121,8 @@ func (s settings) verifyFixes(ctx context.Context, b fixable) (wrong error) {
 		try(b.file, func(s source) []fix { return []fix{s.corrected(b.test, b.form)} })
 		return wrong
 	}
-	// A failure file lists each source line once, the failing line first. Use that line if no other line races.
+	// A failure file lists each source line once, the failing line first. If no line is marked as racing, the failing
+	// line serves as the racing line too.
 	check := lines[0]
 	race := lines[max(0, slices.IndexFunc(lines, func(l config.Line) bool { return l.Role == config.Racing }))]
 	try(check.File, func(s source) []fix { return s.atCheck(check.Number) })

@@ -14,12 +14,12 @@ import (
 // bug is a known bug. Its control is a test that must pass: the same test with a later release of the module, or the
 // test TestFixed.
 type bug struct {
-	name         string
-	module, pkg  string // the folder of its test's module, libraries/NAME by default, and the package in it
-	symptom      string // a part of the message by which the test reports the bug
-	release      string // the module and version without the bug
-	previousPath string // the path of that module with the bug, if the release is a new major version
-	noControl    bool
+	name        string
+	module, pkg string // the folder of its test's module, libraries/NAME by default, and the package in it
+	symptom     string // a part of the message by which the test reports the bug
+	release     string // the module and version without the bug
+	buggyPath   string // the path of that module with the bug, if the release is a new major version
+	noControl   bool   // there is no version without the bug
 }
 
 func (b bug) String() string { return b.name }
@@ -33,14 +33,17 @@ var libraries = []bug{
 	{name: "redsync", symptom: "that another one has taken", release: "github.com/go-redsync/redsync/v4@v4.0.4"},
 	{
 		name: "watermill", symptom: "is missing", release: "github.com/ThreeDotsLabs/watermill-sql/v2@v2.0.0",
-		previousPath: "github.com/ThreeDotsLabs/watermill-sql",
+		buggyPath: "github.com/ThreeDotsLabs/watermill-sql",
 	},
 }
 
 // plan says how a set of bugs is searched.
 type plan struct {
+	// bases is the number of searches, each with its own base seed. runs and controlRuns are the numbers of runs in a
+	// search of the buggy test and of its control.
 	bases, runs, controlRuns int
-	mustFind, leaks          bool
+	// mustFind makes it an error if a search misses the bug. leaks is the value of the flag --leaks.
+	mustFind, leaks bool
 }
 
 var (
@@ -151,14 +154,14 @@ func (s settings) copyTests(ctx context.Context, b bug) (string, error) {
 
 // upgrade makes the test in a folder use the release without the bug.
 func (b bug) upgrade(ctx context.Context, folder string) error {
-	if b.previousPath != "" {
+	if b.buggyPath != "" {
 		path, _, _ := strings.Cut(b.release, "@")
 		file := filepath.Join(folder, b.name+"_test.go")
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return err
 		}
-		if err := os.WriteFile(file, bytes.ReplaceAll(text, []byte(b.previousPath), []byte(path)), 0o644); err != nil {
+		if err := os.WriteFile(file, bytes.ReplaceAll(text, []byte(b.buggyPath), []byte(path)), 0o644); err != nil {
 			return err
 		}
 	}

@@ -2,11 +2,11 @@
 // search.md. Run it in the folder benchmarks:
 //
 //	go run ./bugs hard                 our own hard bugs, and their corrected forms
-//	go run ./bugs fixes                what verify says about wrong and right fixes of those, and of examples
+//	go run ./bugs fixes                what verify says about wrong and right fixes of the hard bugs and examples
 //	go run ./bugs libraries            libraries for PostgreSQL and Redis, and the releases that fix them
 //	go run ./bugs stores               embedded stores under power cuts; confirming a panic needs strace
 //	go run ./bugs servers              servers under power cuts and partitions
-//	go run ./bugs -only bbolt stores   those whose name contains one of some texts
+//	go run ./bugs -only bbolt stores   only the stores whose name contains "bbolt"
 //
 // The tests are ours. They import the code of others, in the versions that their go.mod pins. The failure files and
 // disks of the latest search of a store or server stay in testdata/failures of its package.

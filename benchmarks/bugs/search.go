@@ -47,7 +47,8 @@ type failure struct {
 	confirmed bool // an ordinary build has shown the failure, too
 }
 
-// measureSubjects prints the table of the stores or of the servers.
+// measureSubjects searches the subjects, which are third-party embedded stores or servers, and prints a table of the
+// results. pkg is "stores" or "servers".
 func (s settings) measureSubjects(ctx context.Context, pkg string, all []subject) error {
 	chosen, err := choose(all, s.only)
 	if err != nil {
@@ -63,7 +64,8 @@ func (s settings) measureSubjects(ctx context.Context, pkg string, all []subject
 	return judge(rows)
 }
 
-// measure searches the two tests of a subject: with and without its safest setting. Both are in the package pkg.
+// measure searches the two tests of a subject: with and without its safest setting, such as a sync after each write.
+// Both are in the package pkg.
 func (s settings) measure(ctx context.Context, pkg string, of subject) (r row, err error) {
 	r.subject = of
 	if r.version, err = goCommand(ctx, clusters, "list", "-m", "-f", "{{.Version}}", of.module); err != nil {
@@ -92,11 +94,13 @@ func (s settings) measure(ctx context.Context, pkg string, of subject) (r row, e
 	return r, err
 }
 
+// firstLines returns the first two lines of a text, joined into one line.
 func firstLines(text string) string {
 	return regexp.MustCompile(`\s+`).ReplaceAllString(regexp.MustCompile(`^.*\n?.*`).FindString(text), " ")
 }
 
-// searchAgain searches a store or server. The failures of an earlier search are removed: they would be replayed.
+// searchAgain searches the test of a store or server. It first removes the failure files of an earlier search, which
+// would otherwise be replayed.
 func (s settings) searchAgain(ctx context.Context, pkg, test string, seeds int) (outcome, error) {
 	earlier, err := filepath.Glob(filepath.Join(clusters, pkg, "testdata", "failures", pkg+"."+test+"-*"))
 	for _, name := range earlier {

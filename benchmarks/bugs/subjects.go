@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// subject is a store or a server.
+// subject is an embedded store or a server that the benchmark searches under faults, such as power cuts.
 type subject struct {
 	name   string // for a store, also the folder of its program
 	module string
@@ -14,6 +14,7 @@ type subject struct {
 
 func (s subject) String() string { return s.name }
 
+// setting is the name of a test, and the description of its setting in the printed table.
 type setting struct{ test, text string }
 
 const (
@@ -21,7 +22,8 @@ const (
 	serverSeeds = 30
 )
 
-// pair returns a subject whose tests are TestX and TestXWithoutSync.
+// pair returns a subject whose tests are TestX and TestXWithoutSync, where X is test. with and without describe their
+// settings.
 func pair(test, module, with, without string) subject {
 	return subject{
 		strings.ToLower(test), module, setting{"Test" + test, with}, setting{"Test" + test + "WithoutSync", without},

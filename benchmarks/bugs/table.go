@@ -12,7 +12,7 @@ import (
 type row struct {
 	subject
 	version    string
-	outcomes   [2]outcome // with and without the subject's safest setting
+	outcomes   [2]outcome // with and without the subject's safest setting, such as a sync after each write
 	same, runs int        // identical runs and all runs when one seed is repeated; 0 for a store
 }
 
@@ -33,7 +33,8 @@ func table(pkg string, rows []row) string {
 	return text
 }
 
-// confirmed returns how many kinds of failures an ordinary build has shown, too, and how many there are.
+// confirmed returns how many kinds of failures were reproduced by a build without windtunnel, and how many kinds there
+// are.
 func (r row) confirmed() (confirmed, kinds int) {
 	for _, f := range slices.Concat(r.outcomes[0].failures, r.outcomes[1].failures) {
 		kinds++

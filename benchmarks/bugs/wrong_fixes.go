@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// source is a parsed Go file.
+// source is a parsed Go file with a known bug. This file derives fixes from it: wrong fixes, which only hide the bug,
+// and the right fix. The benchmark checks that windtunnel tells them apart.
 type source struct {
 	text  string
 	files *token.FileSet
@@ -73,7 +74,8 @@ func (s source) statementsAt(line int) (around []ast.Stmt) {
 // A fix is the new text of a file.
 type fix struct{ name, text string }
 
-// wrong returns a fix whose changes may use fixSleep, fixYield and fixLock.
+// wrong returns a wrong fix with the given changes. It adds fixSleep, fixYield and fixLock to the file, for the changes
+// to use.
 func (s source) wrong(name string, changes ...change) fix {
 	imports := insertion(s.file.Name.End(), "\nimport (fixTime \"time\"; fixRuntime \"runtime\"; fixSync \"sync\")")
 	return fix{name, s.with(append(changes, imports)...) + `
@@ -142,7 +144,8 @@ func (s source) largerBuffers(test string) []fix {
 
 const rightFix = "the right fix"
 
-// corrected returns the fix in which the corrected form of a test takes its place.
+// corrected returns the right fix: it replaces the function named test with the function named form, which is the same
+// test without the bug.
 func (s source) corrected(test, form string) fix {
 	var changes []change
 	for _, declaration := range s.file.Decls {

@@ -93,7 +93,7 @@ func TestShop(t *testing.T) {
 }
 `
 
-func TestAnAcceptedDataRaceHidesNoLaterOneOfItsRun(t *testing.T) {
+func TestAnAcceptedDataRaceDoesNotHideALaterRaceInTheSameRun(t *testing.T) {
 	need.Full(t)
 	need.CC(t)
 	r := newRepository(t)

@@ -16,13 +16,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// plantedBugs has the bugs of testdata/pairs. Neighbors in this list are the hardest to tell apart.
+// plantedBugs has the bugs that the variable BUGS can enable in testdata/pairs. Neighbors in this list are the hardest
+// to tell apart.
 var plantedBugs = []string{
 	"leak", "other leak", "crash", "other crash", "deadlock", "other deadlock", "other error", "error", "other row",
 	"other check",
 }
 
-// searchBugs searches testdata/pairs with two bugs, and returns the output and the numbers of failures.
+// searchBugs searches testdata/pairs with two bugs enabled. It returns the output, and the numbers of reported and of
+// accepted failures.
 func searchBugs(t *testing.T, first, second string, seed uint64) (out string, failed, accepted int) {
 	t.Setenv("BUGS", first+","+second)
 	code, out := testCommandLine(t, "test", "--seed", fmt.Sprint(seed), "--seeds", "100", "--for", "20m",
@@ -115,7 +117,7 @@ func TestAcceptingAWrongResultOfATypeHidesNoOther(t *testing.T) {
 	require.Equal(t, 1, failed, out)
 	require.Contains(t, out, "--- FAIL: example.com/planted/counters.TestCounters/Order;Order")
 
-	if need.AtFull(true, false) {
+	if need.AtFull(true, false) { // The rest runs only at the effort level full.
 		return
 	}
 	require.NoError(t, os.RemoveAll("counters/testdata"))

@@ -17,7 +17,7 @@ import (
 )
 
 // The environment variable END tells the tests in testdata how to end. With the values in failingEnds, they fail
-// repeatedly.
+// repeatedly. With "once", they fail only in the run that creates the folder named by ONCE.
 var failingEnds = []string{"signal", "exit", "silent exit", "hang", "another message", "refusal", "child"}
 
 // forEachEnd runs a subtest for each way in which a test can end.
@@ -45,9 +45,9 @@ func balancedAccount(t *testing.T, args ...string) (code int, _ account.Account,
 	return code, last.Account, out
 }
 
-// requireNamed runs a command whose test ends in the given way. It checks that the account counts those runs, and that
-// the command does not pass if they may have failed.
-func requireNamed(t *testing.T, way string, args ...string) {
+// requireAccountedFor runs a command whose test ends in the given way. It checks that the account counts those runs,
+// and that the command does not pass if they may have failed.
+func requireAccountedFor(t *testing.T, way string, args ...string) {
 	t.Helper()
 	code, a, out := balancedAccount(t, args...)
 	switch way {
@@ -70,14 +70,14 @@ func TestEachCommandAccountsForEveryEnd(t *testing.T) {
 	r, found := newRepository(t), t.TempDir()
 	r.commit("good", "go.mod", "module example.com/ends\n\ngo 1.25\n", "ends_test.go", string(source))
 	r.commit("bad", "ends_test.go", strings.Replace(string(source), "buggy = false", "buggy = true", 1))
-	requireNamed(t, "bug", "test", "--seeds=30", "--shrink=0", "--out", found)
+	requireAccountedFor(t, "bug", "test", "--seeds=30", "--shrink=0", "--out", found)
 	file, bad := onlyFailure(t, found), r.git("rev-parse", "HEAD")
 	r.git("checkout", "--quiet", "HEAD~1")
 	ways := append([]string{"once", "skip", "pass"}, failingEnds...)
 
 	t.Run("test", func(t *testing.T) {
 		forEachEnd(t, ways[:need.AtFull(5, len(ways))], func(t *testing.T, way string) {
-			requireNamed(t, way, "test", "--seeds=20", "--shrink=0")
+			requireAccountedFor(t, way, "test", "--seeds=20", "--shrink=0")
 		})
 	})
 	t.Run("verify", func(t *testing.T) {
@@ -93,7 +93,7 @@ func TestEachCommandAccountsForEveryEnd(t *testing.T) {
 			if way == "hang" { // The plain go test loop of --flaky would wait for the hang in real time.
 				args = append(args, "--no-loop")
 			}
-			requireNamed(t, way, args...)
+			requireAccountedFor(t, way, args...)
 		})
 	})
 	t.Run("bisect", func(t *testing.T) {

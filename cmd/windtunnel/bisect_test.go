@@ -58,15 +58,16 @@ func (r repository) run(args ...string) (code int, out string) {
 }
 
 // Each commit has a script that stands in for a search. It takes the number of the search as $2, and exits with the
-// search's exit code.
+// search's exit code. A history has one character for each commit, which selects the script: '-' passes, 'X' has the
+// failure, and '?' cannot be tested.
 func TestABisectionSaysHowSureItIs(t *testing.T) {
 	const other = `echo '{"Failures": [{"key": "a.go:1"}]}' > "$1/caveats.json"; `
 	scripts := map[rune]string{
 		'-': "exit 0", 'X': `echo {} > "$1/caveats.json"; exit 1`, '?': "exit 125",
-		'l': `[ "$2" != 3 ]`,             // git bisect misses it, and one of the later searches finds it
-		'r': `[ "$2" != 0 ]`,             // only the replay fails
-		'u': `[ "$2" != 3 ] || exit 125`, // one of the later searches has no verdict
-		'o': other + "exit 0", 'O': other + "exit 1",
+		'l': `[ "$2" != 3 ]`,                         // git bisect misses it, and one of the later searches finds it
+		'r': `[ "$2" != 0 ]`,                         // only the replay fails
+		'u': `[ "$2" != 3 ] || exit 125`,             // one of the later searches has no verdict
+		'o': other + "exit 0", 'O': other + "exit 1", // like '-' and 'X', but with another failure, too
 	}
 	for history, want := range map[string]string{
 		"---XX": "first bad commit: \\w+ 3\nsure: 5 of 5 new searches fail there, and 0 of 5 before it; .* 0.4%\n",
@@ -97,7 +98,7 @@ func TestABisectionSaysHowSureItIs(t *testing.T) {
 	}
 }
 
-func TestABisectionNamesAnEditOfTheTests(t *testing.T) {
+func TestABisectionWarnsIfTheBadCommitEditsATest(t *testing.T) {
 	for file, named := range map[string]bool{"a.go": false, "a_test.go": true} {
 		r := newRepository(t)
 		r.commit("good", "step", "exit 0")
@@ -247,7 +248,7 @@ func newSimulationRepository(t *testing.T) repository {
 	return r
 }
 
-// The earlier commits have another failure in the same function, and one does not compile.
+// The commits before the bug have another failure in the same function, and one commit does not compile.
 func TestBisectNamesTheCommitThatBrokeASimulation(t *testing.T) {
 	need.Full(t)
 	buggy := strings.Replace(simulatedTest, "-7", "7", 1)

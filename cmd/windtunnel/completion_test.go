@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// Each shell that this machine has accepts its script, and bash completes with it.
+// Each installed shell accepts its completion script, and bash and fish complete a flag with it.
 func TestShellsCompleteCommandsAndFlags(t *testing.T) {
 	need.Unix(t)
 	t.Parallel()

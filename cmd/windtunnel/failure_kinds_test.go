@@ -20,11 +20,11 @@ import (
 // failureKind is a project whose first file has a bug, and the search that finds it.
 type failureKind struct {
 	name     string
-	needs    func(testing.TB)
-	files    []string // pairs of a name and a text; nil for a copy of this module, with plantedBug
-	bug, fix string   // a text of the first file, and what replaces it
-	search   []string // nil for go test
-	with     []string // flags that must be repeated, because the failure file does not imply them
+	needs    func(testing.TB) // skips the test if something is missing; may be nil
+	files    []string         // pairs of a name and a text; nil for a copy of this module, with plantedBug
+	bug, fix string           // the text of the bug in the first file, and the text that fixes it
+	search   []string         // the arguments of the windtunnel command that searches; nil for go test
+	with     []string         // flags that must be repeated, because the failure file does not imply them
 }
 
 const plantedBug = `package scenarios

@@ -82,6 +82,7 @@ func TestTheJobsRunTheirShardAndTheMerge(t *testing.T) {
 			"JOB_COMPLETION_INDEX=0", "JOB_UID=5f1c0d2e-77aa-4b0c-9d11-0123456789ab")
 		out, err := c.Output()
 		if len(out) > 0 {
+			// The real windtunnel must accept the arguments that the fake has printed.
 			accepted(t, job.Metadata.Name, strings.Fields(string(out)))
 		}
 		return string(out), err

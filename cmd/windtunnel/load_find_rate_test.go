@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-func TestASearchThatCannotWorkIsRefused(t *testing.T) {
+func TestFindRateRefusesUnusableFlags(t *testing.T) {
 	t.Parallel()
 	url := []string{"run", "http://127.0.0.1:1/", "--find-rate"}
 	for _, c := range []struct {
@@ -37,7 +37,7 @@ func TestASearchThatCannotWorkIsRefused(t *testing.T) {
 }
 
 // If --for is too short for the job's long iterations, --find-rate says how much time it needs.
-func TestASearchNamesTheTimeThatItsJourneysNeed(t *testing.T) {
+func TestFindRateNamesTheTimeThatLongIterationsNeed(t *testing.T) {
 	t.Parallel()
 	job := filepath.Join(t.TempDir(), "job.yaml")
 	require.NoError(t, os.WriteFile(job, []byte(`{name: a, target: builtin, workflows: [

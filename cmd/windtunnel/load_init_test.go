@@ -26,7 +26,7 @@ func initialize(t *testing.T, code int, args ...string) string {
 
 // A curl command that is copied from a browser can follow init unquoted. It has flags that init does not know, and
 // contains quotes, so that putting it in quotes would not work.
-func TestACopiedCommandFollowsInit(t *testing.T) {
+func TestInitAcceptsAnUnquotedCurlCommand(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "job.yaml")
 	initialize(t, exitcode.OK, file, "curl", "http://127.0.0.1/a", "-H", "X-A: it's", "--compressed", "-k")
 	job, err := jobfile.Read(file)
@@ -55,7 +55,7 @@ func TestInitWritesARowsFileBesideManyTargets(t *testing.T) {
 	require.Contains(t, initialize(t, exitcode.Usage, "--vegeta", targets, "--pauses"), "need a --har FILE")
 }
 
-func TestTargetMayPrecedeACopiedCommand(t *testing.T) {
+func TestTargetFlagMayPrecedeACurlCommand(t *testing.T) {
 	out := initialize(t, exitcode.OK, "-", "--target", "http://127.0.0.1:7000", "curl", "https://shop.example/a", "-k")
 	require.Contains(t, out, "target: http://127.0.0.1:7000\n")
 	require.Contains(t, out, "url: /a\n")

@@ -42,6 +42,7 @@ func requireGenerated(t *testing.T, page, name, part string) {
 	require.Equal(t, fresh, string(text), "stale: run make generate")
 }
 
+// column is a column of a table of exit codes: some commands, and what each code means for them.
 type column struct {
 	title    string
 	meanings exitcode.Meanings

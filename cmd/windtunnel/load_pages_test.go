@@ -15,7 +15,8 @@ import (
 var (
 	codeBlock = regexp.MustCompile("(?ms)^ *```[a-z]*$(.*?)^ *```$")
 	shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
-	// pageCommand is a command of ours, perhaps after a prompt and variables, up to a comment or the next command.
+	// pageCommand matches a windtunnel command, perhaps after a prompt and variables, up to a comment or the next
+	// command.
 	pageCommand = regexp.MustCompile(`(?m)^ *(?:\$ )?(?:[A-Z_]+=\S+ )*windtunnel (.*?)(?:\s+#.*|\s+[|;&>].*)?$`)
 )
 

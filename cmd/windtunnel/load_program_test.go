@@ -19,7 +19,7 @@ import (
 )
 
 // The job that the manual shows runs with the command that the manual gives, here for a shorter time.
-func TestTheExampleInGoRunsAsItsPageSays(t *testing.T) {
+func TestTheManualsExampleOfAWorkloadInGoRuns(t *testing.T) {
 	need.Long(t)
 	text, err := os.ReadFile("../../docs/load/jobs.md")
 	require.NoError(t, err)

@@ -20,7 +20,7 @@ func TestAGateKeepsResults(t *testing.T) {
 	at := regexp.MustCompile(`listens on (\S+)`).FindStringSubmatch(gate.said)[1]
 	site := gate.next(t, `see (http://\S+)/`)
 	manager := start(t, "manager", "--datacenter", "dc", "--listen", "127.0.0.1:0", "--gate", at)
-	leads := regexp.MustCompile(`listens on ([^\s,]+)`).FindStringSubmatch(manager.said)[1]
+	leads := regexp.MustCompile(`listens on ([^\s,]+)`).FindStringSubmatch(manager.said)[1] // the manager's address
 	start(t, "worker", "--name", "a", "--cores", "2", "--manager", leads)
 
 	out := filepath.Join(t.TempDir(), "results.json")

@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
+// jobToTry is a job file for a dry run: `run --once` sends each request once, and prints it with its response.
 const jobToTry = `
 name: shop
 target: URL
@@ -111,7 +112,7 @@ func TestADryRunSaysThatItWritesNoResult(t *testing.T) {
 }
 
 func TestFlagsOverrideTheRateAndDurationOfAJobFile(t *testing.T) {
-	server := newWitness(t, func(int, *http.Request) int { return http.StatusOK })
+	server := newWitness(t, func(int, *http.Request) int { return http.StatusOK }) // a target that counts requests
 	job := jobFile(t, "name: long\nthresholds: {send_lag_p99: 1h}\ntarget: "+server.URL+"\n"+
 		`workflows: [{name: a, rate: 50/s, duration: 5h, http: {url: /}}]`)
 	code, said, problems := windtunnel(t, "run", job, "--rate", "20/s", "--for", "200ms")
@@ -119,7 +120,7 @@ func TestFlagsOverrideTheRateAndDurationOfAJobFile(t *testing.T) {
 	require.Equal(t, 4, server.received)
 }
 
-func TestDryRunsHaveOtherRandomValuesUnlessTheJobHasASeed(t *testing.T) {
+func TestRandomValuesDifferBetweenDryRunsUnlessTheJobHasASeed(t *testing.T) {
 	paths := make(chan string, 2)
 	target := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { paths <- r.URL.Path }))
 	defer target.Close()

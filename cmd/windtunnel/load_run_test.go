@@ -168,15 +168,16 @@ func TestMistakesAreReportedBeforeAnythingStarts(t *testing.T) {
 		code int
 		says string
 	}{
-		"nothing to send":  {[]string{"run"}, 2, "--url"},
-		"both":             {[]string{"run", elsewhere, "--stages", "5/s:1s"}, 2, "leave out"},
-		"a bad rate":       {[]string{"run", "--url", "http://127.0.0.1:1", "--rate", "fast"}, 2, "--rate"},
-		"no port":          {[]string{"status", "j1", "--gate", "127.0.0.1"}, 2, "HOST:PORT"},
-		"no such file":     {[]string{"run", "missing.yaml"}, 2, "missing.yaml"},
-		"unknown command":  {[]string{"rum"}, 2, "rum"},
-		"unknown key":      {[]string{"run", job("name: short", "speed: 3")}, 2, ":2:1: speed: unknown key"},
-		"negative rate":    {[]string{"run", job("60/s", "-3/s")}, 2, "400/s"},
-		"no unit":          {[]string{"run", job("duration: 2s", "duration: 2")}, 2, "unit"},
+		"nothing to send": {[]string{"run"}, 2, "--url"},
+		"both":            {[]string{"run", elsewhere, "--stages", "5/s:1s"}, 2, "leave out"},
+		"a bad rate":      {[]string{"run", "--url", "http://127.0.0.1:1", "--rate", "fast"}, 2, "--rate"},
+		"no port":         {[]string{"status", "j1", "--gate", "127.0.0.1"}, 2, "HOST:PORT"},
+		"no such file":    {[]string{"run", "missing.yaml"}, 2, "missing.yaml"},
+		"unknown command": {[]string{"rum"}, 2, "rum"},
+		"unknown key":     {[]string{"run", job("name: short", "speed: 3")}, 2, ":2:1: speed: unknown key"},
+		"negative rate":   {[]string{"run", job("60/s", "-3/s")}, 2, "400/s"},
+		"no unit":         {[]string{"run", job("duration: 2s", "duration: 2")}, 2, "unit"},
+		// --report needs the built-in target.
 		"report of nobody": {[]string{"run", elsewhere, "--report", "x"}, 2, "builtin"},
 		"nobody at the gate": {[]string{"run", elsewhere,
 			"--gate", "127.0.0.1:1", "--connect", "300ms"}, 3, "127.0.0.1:1"},

@@ -26,8 +26,8 @@ workflows:
   - {name: users, users: 2, pause: 100ms, duration: 10m, http: {url: /users, timeout: 20s}}
 `
 
-// The web page pauses a job of `run`. Then another command finds the job and raises its rate, so that it sends more
-// requests than first planned.
+// The test pauses a job of `windtunnel run` through its web page. Then `windtunnel set` finds the job and raises its
+// rate, so that it sends more requests than first planned.
 func TestARunningJobIsChanged(t *testing.T) {
 	need.Long(t)
 	t.Parallel()

@@ -13,14 +13,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// shown is a process that shows a job, with its output so far, which a test can follow.
+// shown is a windtunnel process that prints the progress of a load job, with its output so far, which a test can
+// follow.
 type shown struct {
 	*exec.Cmd
 	t        *testing.T
 	stdout   io.ReadCloser
 	lines    *bufio.Scanner
-	said     []string
-	problems bytes.Buffer
+	said     []string     // the lines of stdout that were read so far
+	problems bytes.Buffer // stderr
 }
 
 // show starts a command that shows a job.

@@ -55,21 +55,23 @@ func newWitness(t *testing.T, answer func(n int, r *http.Request) (status int)) 
 type truth struct {
 	name       string
 	job        string
-	require    string                           // thresholds
-	answer     func(n int, r *http.Request) int // the status of each response; nil: 200
-	code       int
-	planned    int // the number of planned requests; 0: not known in advance
-	iterations int
-	paths      map[string]string // by path of the target: the workflow, or workflow/step, that sends there
-	also       func(t *testing.T, r *results.Document)
+	require    string                                  // thresholds
+	answer     func(n int, r *http.Request) int        // the status of each response; nil: 200
+	code       int                                     // the expected exit code
+	planned    int                                     // the number of planned requests; 0: not known in advance
+	iterations int                                     // the number of planned iterations; 0: the results have none
+	paths      map[string]string                       // by path: the workflow, or workflow/step, that sends there
+	also       func(t *testing.T, r *results.Document) // further checks; may be nil
 }
 
 // steps defines three steps, each with its own path at the target.
 const steps = `steps: [{name: list, http: {url: /list}, pause: 200ms}, {name: cart, http: {url: /cart}},
       {name: pay, http: {url: /pay}}]`
 
+// shop is truth.paths for the workflow "buy" with these steps.
 var shop = map[string]string{"/list": "buy/list", "/cart": "buy/cart", "/pay": "buy/pay"}
 
+// truths returns all test cases.
 func truths() []truth {
 	return append(troubles(), []truth{
 		{

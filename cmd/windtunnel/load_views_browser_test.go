@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
 )
 
-// The pages of two gates stay open through a pause, a gate that stands still, a failover and the loss of a worker.
+// The web pages of two gates stay open in a browser, and must show each event: a paused job, a gate that is stopped by
+// SIGSTOP, a failover and the loss of a worker.
 func TestPagesOfGatesSayWhatHappens(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
@@ -32,6 +33,7 @@ func TestPagesOfGatesSayWhatHappens(t *testing.T) {
 		require.NoError(t, err)
 		return tab
 	}
+	// shows waits until the text of a tab matches pattern. With -record, it saves a screenshot named picture.
 	shows := func(tab *browser.Tab, pattern, picture string) {
 		t.Helper()
 		require.NoError(t, tab.Await(fmt.Sprintf("new RegExp(%q, 'si').test(document.body.innerText)", pattern)))

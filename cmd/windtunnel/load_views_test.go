@@ -26,6 +26,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
+// viewedJob is the job whose figures the test compares across all views: the summary, the reports, the commands and the
+// web pages. Its arguments are the name, the target, a threshold and the duration.
 const viewedJob = `name: %[1]s
 target: %[2]s
 share_target: true
@@ -42,8 +44,8 @@ workflows:
 `
 
 // viewedTarget starts a target that refuses the first requests of each job, which are in its warm-up, and every second
-// request of all jobs but "passed" and "incomplete". At the fortieth request of a job, it receives a function from
-// acts[job] and calls it.
+// "pay" request of all jobs but "passed" and "incomplete". At the fortieth "pay" request of a job, it receives a
+// function from acts[job] and calls it.
 func viewedTarget(t *testing.T, acts map[string]chan func()) string {
 	var mu sync.Mutex
 	payments := map[string]int{}
@@ -151,8 +153,8 @@ type viewCheck struct {
 	document      *results.Document
 }
 
-// check requires that a view matches a pattern, in which each {name} stands for that figure. Its words are matched in
-// the text that people see, with one space between them.
+// check requires that the text of a view matches a pattern, in which each {name} stands for the figure of that name.
+// Before matching, it removes HTML tags and thousands separators, and leaves one space between words.
 func (v viewCheck) check(view, text, pattern string) {
 	v.t.Helper()
 	if strings.Contains(text, "<td") {

@@ -112,8 +112,8 @@ func TestRunCanBeWatchedInABrowser(t *testing.T) {
 	require.NoError(t, run.Wait())
 }
 
-// Another web site could otherwise read results through a name that leads to this machine.
-func TestPagesAreForLocalhost(t *testing.T) {
+// A request with another Host header is refused. Otherwise a web site could read results through DNS rebinding.
+func TestPagesRefuseAForeignHostHeader(t *testing.T) {
 	t.Parallel()
 	job := strings.Replace(shortJob, "duration: 2s", "duration: 10m", 1)
 	run := start(t, "run", jobFile(t, job), "--web", "127.0.0.1:0")

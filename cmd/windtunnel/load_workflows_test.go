@@ -25,9 +25,10 @@ type workflow struct {
 	} `yaml:"jobs"`
 }
 
-// startFromMerge is the step that gives a shard the folder of the last merge.
+// startFromMerge is the step that lets a shard of a search start from the output of the last `windtunnel merge`.
 const startFromMerge = "if [ -d merged ]; then mv merged out; fi"
 
+// ownWorkflow reads a workflow of this repository.
 func ownWorkflow(t *testing.T, name string) (w workflow) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("../../.github/workflows", name))
@@ -82,6 +83,8 @@ func recipe(t *testing.T, makefile, target string) string {
 	return parts[1]
 }
 
+// checkFlags checks that windtunnel accepts the command of a Makefile recipe with the flags of a workflow's job, and
+// that the flags have the values which that job needs.
 func checkFlags(t *testing.T, job, recipe, flags string) {
 	t.Helper()
 	commit := strings.Repeat("ab", 20)

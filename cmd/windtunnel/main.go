@@ -125,7 +125,7 @@ func main() {
 	searchcmd.RunSetupIfAsked()
 	leftovers.RunGuardIfAsked()
 	c := console.Standard()
-	sweep := leftovers.Track()
+	sweep := leftovers.Track() // sweep removes the temporary folders that remain.
 	code := codeOf(func() int { return execute(c, os.Args[1:]) })
 	for _, left := range sweep() {
 		(&console.Console{Err: os.Stderr}).Problem(left) // The output queue of c has ended.
@@ -133,8 +133,9 @@ func main() {
 	os.Exit(code)
 }
 
-// codeOf runs a command in its own goroutine: a node that crashes ends the goroutines that wait for it, and the
-// main goroutine must not be one of them. The node's log has the reason.
+// codeOf runs a command and returns its exit code. It uses a new goroutine, because a gate, manager or worker that
+// crashes ends the goroutines that wait for it, and the main goroutine must survive. The node's log has the reason for
+// the crash.
 func codeOf(command func() int) int {
 	code := make(chan int, 1)
 	go func() {

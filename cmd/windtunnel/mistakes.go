@@ -22,6 +22,7 @@ var otherNames = map[string]string{
 	"--insecure-skip-tls-verify": "--insecure", "-i": "--iterations 100",
 }
 
+// Replacements in otherNames that several flags share.
 const (
 	manyRequests = "--rate and --for, or --users and --iterations: 10 users with 100 each send 1000 requests"
 	variables    = "NAME=VALUE before the command, and ${env.NAME} in the job file"

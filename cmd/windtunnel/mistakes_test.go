@@ -49,11 +49,12 @@ func TestMistakesInACommandLineAreExplained(t *testing.T) {
 	}
 }
 
-// Otherwise the user corrects a file or waits for a network, only to learn of a mistake in the command line.
+// If the order were reversed, the user would correct a file or wait for the network, only to learn of a mistake in the
+// command line afterwards.
 func TestACommandLineIsCheckedBeforeFilesAndTheNetwork(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	nobody := listener.Addr().String()
+	nobody := listener.Addr().String() // an address at which nothing listens
 	require.NoError(t, listener.Close())
 	missing := filepath.Join(t.TempDir(), "missing")
 	for _, c := range []struct {

@@ -18,10 +18,10 @@ import (
 // secureCluster is a cluster whose nodes have certificates.
 type secureCluster struct {
 	t         *testing.T
-	authority string
-	decisions string
+	authority string // the folder of the certificate authority
+	decisions string // the file in which the gate logs what it has allowed and refused
 	gate      *node
-	site      string // the gate's pages
+	site      string // the URL of the gate's web pages
 	manager   *node
 }
 

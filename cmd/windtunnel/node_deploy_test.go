@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 )
 
-// accepted checks that the command line accepts arguments, without running them.
+// accepted checks that the arguments parse as a windtunnel command line, without running the command.
 func accepted(t *testing.T, file string, args []string) {
 	t.Helper()
 	c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: io.Discard, Err: io.Discard}

@@ -56,7 +56,7 @@ func TestFiguresOfAFlood(t *testing.T) {
 			}
 		})
 	}
-	for accepted.Load() < 750 { // that is 3/4 of the jobs that a gate takes
+	for accepted.Load() < 750 { // 750 is 3/4 of the jobs that a gate accepts at a time
 		time.Sleep(100 * time.Millisecond)
 	}
 	beside, during := runInTurn(t, ben, "beside", spec, jobs), residentMemory(t, s.gate)

@@ -22,7 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// figureRounds is how often each figure is measured.
+// figureRounds is how often each figure is measured. These tests log timings for the documentation.
 const figureRounds = 3
 
 // observed is how long a client is watched after a node is killed: longer than any failover takes.
@@ -54,6 +54,7 @@ workflows:
   - {name: steady, rate: 50/s, duration: 5m, http: {url: /, timeout: 5s}}
 `
 
+// takeover starts a cluster with a job, kills the active node of a role, and returns how long the failover has taken.
 func takeover(t *testing.T, role string) time.Duration {
 	ledger := "etcd://" + strings.Join(startEtcd(t, 3).Endpoints(), ",") + "/figures"
 	nodes, gates, managers := map[string]*node{}, []string{}, []string{}
@@ -161,7 +162,8 @@ func TestFiguresOfTheLedgersCost(t *testing.T) {
 	}
 }
 
-// processorTimes runs a job, and returns the CPU time of its gate and of the other processes.
+// processorTimes runs a job, and returns the CPU time of its gate and of the other processes. place has the gate's
+// flags that say where its ledger is.
 func processorTimes(t *testing.T, place []string) (gate, others time.Duration) {
 	f := &fleet{t: t, target: newCountingTarget(t), nodes: map[string]*process{}}
 	f.start("gate", append([]string{"gate", "--listen", "127.0.0.1:0"}, place...)...)

@@ -40,9 +40,11 @@ type process struct {
 	ended   chan struct{}
 }
 
-// bound is when a process that should have ended is killed. It is far longer than any test takes.
+// bound is how long a process may run before it is killed, and how long a test waits for requests. It is far longer
+// than any test takes.
 const bound = 5 * time.Minute
 
+// startManager starts the manager of a datacenter. The function patience adds flags for fast heartbeats and shutdown.
 func (f *fleet) startManager(dc, listen string) {
 	f.start(dc, patience("manager", "--datacenter", dc, "--listen", listen,
 		"--gate", f.nodes["gate"].address)...)
@@ -129,7 +131,7 @@ type transcript struct {
 	mu    sync.Mutex
 	text  bytes.Buffer
 	line  chan struct{}
-	begun bool
+	begun bool          // line is closed
 	more  chan struct{} // closed, and replaced, with each write
 }
 

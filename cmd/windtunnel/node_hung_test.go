@@ -22,7 +22,8 @@ func hungPeer(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-// Each role and each command finds a hung peer first in its list, for joining as well as for its calls.
+// Each node and each command gets a list of addresses that begins with a hung peer. It must move on to the next
+// address, both when it joins the cluster and when it makes calls.
 func TestAHungPeerBlocksNoRoleAndNoCommand(t *testing.T) {
 	need.Long(t)
 	t.Parallel()

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
-// keptLedger returns a copy of the ledger of the released version, with a job in every state: j5sbghsx is COMPLETED,
-// j1a710yo PARTIAL, j4cyjdkq was RUNNING when the gate was killed, and j4d665xq QUEUED.
+// keptLedger returns a folder with a copy of a ledger that the released version 4fca5a1c has written. It has four jobs:
+// j5sbghsx is COMPLETED, j1a710yo PARTIAL, j4cyjdkq was RUNNING when the gate was killed, and j4d665xq QUEUED.
 func keptLedger(t *testing.T) (data string) { return ledgerOf(t, "4fca5a1c") }
 
 // ledgerOf returns a folder with a copy of the ledger of a released version.

@@ -22,7 +22,7 @@ datacenters: [dc-a]
 workflows: [{name: steady, rate: 100/s, duration: 20m, cores: 2, http: {url: /, timeout: 50s}}]
 `
 
-// Package deployed tests the failures of nodes on simulated machines. This test confirms its results with real
+// Package internal/dev/e2e/deployed tests the failures of nodes in simulation. This test confirms its results with real
 // processes: under load, a gate with a ledger and a manager are killed, and a worker is paused and replaced. Each
 // request must be counted exactly once.
 func TestRealProcessesAreReplacedUnderLoad(t *testing.T) {
@@ -39,7 +39,7 @@ func TestRealProcessesAreReplacedUnderLoad(t *testing.T) {
 	for _, name := range []string{"gate", "dc-a"} {
 		f.kill(name)
 		f.restart(name)
-		f.target.more(t, 100, job)
+		f.target.more(t, 100, job) // waits for 100 more requests
 	}
 	f.startWorker("dc-a", "w3") // takes over the load of w1
 	for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT, syscall.SIGTERM} {

@@ -62,7 +62,8 @@ type recoveryRow struct {
 var (
 	codeSpan    = regexp.MustCompile("`([^`]+)`")
 	sectionLink = regexp.MustCompile(`\]\(#([a-z-]+)\)`)
-	// A text in code font is a command if it has a variable or runs etcdctl, and a message unless it names a command.
+	// A code span is a command if it has a variable or runs etcdctl. Otherwise it is a message, unless it is only the
+	// name of a subcommand (isName).
 	isCommand = regexp.MustCompile(`"\$|^etcdctl `)
 	isName    = regexp.MustCompile(`^(run|follow)$`)
 )

@@ -25,6 +25,10 @@ import (
 )
 
 // startCluster starts a gate with further arguments, a manager, and a worker with two cores.
+//
+// Each recoverFrom function of this file tests one row of the table "Recovering a cluster" on the recovery page,
+// docs/operating/outages.md. Its trial (see node_recovery_page_test.go) has the row's messages and commands: r.sees
+// waits for the next message, and r.do(r.command()) runs the next command.
 func (r *trial) startCluster(gate ...string) {
 	r.start("gate", append([]string{"gate", "--listen", "127.0.0.1:0", "--retention", "1h"}, gate...)...)
 	r.set("WINDTUNNEL_GATE", r.nodes["gate"].address)
@@ -81,7 +85,7 @@ func (r *trial) worksAgain() {
 }
 
 // losesNothing checks that a job still sends load, and cancels it. Its result must count every request that the target
-// has received, except others, the number of requests of other jobs.
+// has received from it. others is the number of requests that other jobs have sent to the target.
 func (r *trial) losesNothing(id string, others uint64) {
 	r.t.Helper()
 	r.target.more(r.t, 10)
@@ -133,7 +137,7 @@ func recoverFromAFullDisk(r *trial) {
 	old, then := filepath.Join(results, "j1.json"), time.Now().AddDate(0, -2, 0)
 	require.ErrorIs(r.t, os.WriteFile(old, make([]byte, 4<<20), 0o600), syscall.ENOSPC)
 	require.NoError(r.t, os.Chtimes(old, then, then))
-	large := r.runJob("large", "250ms", 1, 200<<10) // the file has no free pages for it
+	large := r.runJob("large", "250ms", 1, 200<<10) // the ledger's file has no free pages for this job
 	r.sees(r.nodes["gate"])
 	r.sees(r.nodes["gate"])
 	r.sees(running)

@@ -27,7 +27,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/leftovers"
 )
 
-// asCommand makes this test binary run as the command, so that tests can start real processes without building one.
+// asCommand is the environment variable that makes this test binary run as the windtunnel command, so that tests can
+// start real processes without building the command.
 const asCommand = "WINDTUNNEL_AS_COMMAND"
 
 func TestMain(m *testing.M) {
@@ -37,15 +38,15 @@ func TestMain(m *testing.M) {
 	}
 	// By default, windtunnel test also runs plain go test. That needs another build of each package, so it is turned
 	// off except in the tests of that feature.
-	if err := errors.Join(waitTogether(), os.Setenv("WINDTUNNEL_NO_PLAIN", "true")); err != nil {
+	if err := errors.Join(raiseParallelism(), os.Setenv("WINDTUNNEL_NO_PLAIN", "true")); err != nil {
 		panic(err)
 	}
 	os.Exit(m.Run())
 }
 
-// waitTogether lets at least 8 tests run in parallel, however few cores there are, unless -parallel says otherwise. The
-// tests spend most of their time waiting for processes.
-func waitTogether() error {
+// raiseParallelism lets at least 8 tests run in parallel, however few cores there are, unless -parallel says otherwise.
+// The tests spend most of their time waiting for processes.
+func raiseParallelism() error {
 	flag.Parse()
 	given := false
 	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
@@ -73,7 +74,7 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return c
 }
 
-// windtunnel runs a process to its end and returns its exit code and output.
+// windtunnel runs the command to its end, and returns its exit code, standard output and standard error.
 func windtunnel(t *testing.T, args ...string) (code int, out, problems string) {
 	t.Helper()
 	c := command(t, args...)
@@ -89,10 +90,10 @@ func windtunnel(t *testing.T, args ...string) (code int, out, problems string) {
 // node is a process that runs until it is stopped.
 type node struct {
 	*exec.Cmd
-	problems *bytes.Buffer
-	said     string // the first line that it has printed
+	problems *bytes.Buffer // its standard error
+	said     string        // the first line that it has printed
 	lines    *bufio.Reader
-	address  string
+	address  string // where it listens, if its first line says so
 }
 
 var listensOn = regexp.MustCompile(`listens on (\S+?),? `)
@@ -130,8 +131,8 @@ func isPortTaken(output string, tries int) bool {
 	return true
 }
 
-// patience adds flags that speed up heartbeats and shutdown. It does not shorten the timeouts, so that no process is
-// declared dead because the machine is busy.
+// patience adds flags that speed up heartbeats and shutdown. It stays patient with slow nodes: it does not shorten the
+// timeouts, so that no process is declared dead because the machine is busy.
 func patience(args ...string) []string {
 	// A stopping worker waits for half of --stop-within.
 	return append(args, "--heartbeat", "250ms", "--stop-within", "8s")
@@ -156,7 +157,7 @@ func (n *node) kill(t *testing.T) {
 	_ = n.Wait()
 }
 
-// stop requests the process to end and returns its exit code; 0 if it was stopped before.
+// stop asks the process to end, unless it has ended already, and returns its exit code.
 func (n *node) stop() int {
 	if n.ProcessState != nil {
 		return n.ProcessState.ExitCode()
@@ -168,7 +169,7 @@ func (n *node) stop() int {
 	return n.ProcessState.ExitCode()
 }
 
-// received reads a target's report.
+// received reads the report in which the target server of a load test says what it has received.
 func received(t *testing.T, path string) target.Report {
 	t.Helper()
 	data, err := os.ReadFile(path)

@@ -14,8 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// The files come from a gate of release dec3f642. It had a policy, and the client tom had three jobs with steps:
-// j65dbpvp was COMPLETED, j1xx2ox5 RUNNING at a changed rate, and j1n53mzq QUEUED.
+// The ledger, policy and results come from a gate of release dec3f642. The client tom had three jobs with steps:
+// j65dbpvp was COMPLETED, j1xx2ox5 RUNNING at a changed rate, and j1n53mzq QUEUED. By the policy, the client ci-shop-1
+// may see tom's jobs, and eva may not.
 func TestAGateContinuesWithTheFilesOfTheReleasedVersion(t *testing.T) {
 	t.Parallel()
 	from, err := filepath.Abs("../../testdata/released/dec3f642")

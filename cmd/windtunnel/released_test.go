@@ -134,7 +134,7 @@ func fields(t *testing.T, data []byte) map[string]string {
 	return kinds
 }
 
-// A failure that the released version has found and kept replays after an upgrade.
+// A failure file that the released version has written still replays after an upgrade.
 func TestAGoTestFailureOfTheReleasedVersionReplays(t *testing.T) {
 	need.Compiler(t)
 	module := t.TempDir()
@@ -147,7 +147,8 @@ func TestAGoTestFailureOfTheReleasedVersionReplays(t *testing.T) {
 	require.Contains(t, out, "loaded 2 times, want 1")
 }
 
-// The trace of this sample depends on the order of a map, which is a part of the format.
+// A machine model is a version of the simulated machine's behavior, which a failure file records. The trace of this
+// sample depends on the iteration order of a map, so that order must not change within a model.
 func TestAFailureOfMachineModel4ReplaysIdentically(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "../../.ci/arm64/testdata/travel")
@@ -169,7 +170,7 @@ func TestAFailureOfReleasedWorkloadsReplaysIdentically(t *testing.T) {
 	}
 }
 
-// The module has the failures of an ordinary test and of a cluster, and accepts both.
+// The module has the failure files of an ordinary test and of a cluster test, and lists both failures as accepted.
 func TestAGoTestFailureOfTheReleasedVersionStaysAccepted(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "../../testdata/released/dec3f642/module")
@@ -187,7 +188,8 @@ func TestAGoTestFailureOfTheReleasedVersionStaysAccepted(t *testing.T) {
 	require.Contains(t, out, "a sync is too slow")
 }
 
-// The commands sim and merge leave the file guided.jsonl unchanged, in which a release has stored its guided runs.
+// The commands sim and merge leave the file guided.jsonl unchanged, in which a release has stored the runs of its
+// search strategy "guided".
 func TestAStoredGuidedFileIsReadAndNeverChanged(t *testing.T) {
 	t.Parallel()
 	stored := string(released(t, "afa659d/guided.jsonl"))

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// The failure file was written by an earlier release, for a test that windtunnel test --types has generated.
 func TestAReleasedFailureOfAGeneratedTestReplays(t *testing.T) {
 	need.CC(t)
 	enterCopyOfTypes(t, "../../testdata/released/80e9fd14/types")

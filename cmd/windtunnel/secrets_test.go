@@ -62,7 +62,7 @@ const (
 	commandsWithoutSecrets = "ops vet demo sim doctor scenarios set cancel target up token ledger guide version " +
 		"completion bisect-step"
 	// inputFlags name files that a command reads, or in which it keeps what a job needs. Each other flag with a file or
-	// a folder is an output, and leakSearch.run passes it.
+	// a folder is an output, and leakSearch.runWithOutputs passes it.
 	inputFlags = "har vegeta openapi postman cacert cert cert-key tls-cert tls-key tls-ca data data-files replay " +
 		"directory failures check"
 )
@@ -105,10 +105,10 @@ func TestSecretsAreShownNowhere(t *testing.T) {
 type leakSearch struct {
 	*testing.T
 	folder   string
-	inputs   []string // the files that have secrets
-	env      []string
-	commands []string
-	shown    map[string]string // by where it was shown
+	inputs   []string          // the files that have secrets
+	env      []string          // additional environment variables
+	commands []string          // the commands that have run
+	shown    map[string]string // all output, by where it was shown
 }
 
 func (s *leakSearch) copyInputs(name string) {
@@ -196,6 +196,7 @@ func serveEchoes(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// load runs the commands of a load test.
 func (s *leakSearch) load() {
 	s.copyInputs("load")
 	target := httptest.NewServer(http.HandlerFunc(serveEchoes))
@@ -293,7 +294,8 @@ func (s *leakSearch) initJobs() {
 	require.Contains(s, s.read("recorded.yaml"), "${secrets.PASSWORD}")
 }
 
-// serverFlags contain the secrets of a search. Its failure files have the variables of replayEnv in their place.
+// serverFlags contain the secrets of a search. Its failure files have only the names of environment variables in their
+// place, and replayEnv sets these variables.
 var (
 	serverFlags = []string{
 		"--env=INHERITED", "--env=SMTP=smtp://ann:Mk7url4Zq@mail.test", "--env=SIGNING_KEY=Mk7variable4Zq",
@@ -333,6 +335,7 @@ func (s *leakSearch) races() {
 	s.run(exitcode.OK, "accept", file, "--reason=known", "--no-replay")
 }
 
+// with runs the commands that search a Go test which has a server of --with.
 func (s *leakSearch) with() {
 	need.Redis(s)
 	s.copyInputs("with")

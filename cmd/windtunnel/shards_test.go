@@ -38,7 +38,8 @@ func withMutants(t *testing.T, ids ...string) string {
 	return binary
 }
 
-// shardProcess returns a shard that starts in a copy of the merged folder, if there is one.
+// shardProcess returns the command for one shard of a search, not yet started, and its output folder. That folder
+// begins as a copy of the folder merged, which has the results of earlier searches.
 func shardProcess(t *testing.T, merged string, args ...string) (c *exec.Cmd, folder string) {
 	t.Helper()
 	folder = t.TempDir()
@@ -90,7 +91,8 @@ func runsOf(t *testing.T, c *exec.Cmd) (runs []simRun) {
 	return runs
 }
 
-// One bug shows in both scenarios, and the other bug in only one scenario.
+// A night is one nightly search of four shards, followed by a merge. One bug shows in both scenarios, and the other bug
+// in only one scenario.
 func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
 	need.Full(t)
 	buggy, out := withMutants(t, "client-takes-duplicates", "gate-degrade-policy-ignored"), t.TempDir()

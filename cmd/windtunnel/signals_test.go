@@ -29,7 +29,7 @@ func endlessJob(t *testing.T) string {
 func TestARunThatIsEndedWritesItsResult(t *testing.T) {
 	t.Parallel()
 	// Under nohup this process ignores SIGHUP, and its children would inherit that. If this process catches the signal
-	// instead, it has its default effect in the children.
+	// instead, the signal has its default effect in the children.
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGHUP)
 	t.Cleanup(func() { signal.Stop(caught) }) // after the parallel subtests
@@ -65,14 +65,14 @@ func TestARunThatReadsItsJobCanBeEnded(t *testing.T) {
 	job, err := run.StdinPipe()
 	require.NoError(t, err)
 	require.NoError(t, run.Start())
-	_, err = io.WriteString(job, strings.Repeat("#", 1<<20)) // more than a pipe holds, so it has begun to read
+	_, err = io.WriteString(job, strings.Repeat("#", 1<<20)) // more than a pipe holds, so the command has begun to read
 	require.NoError(t, err)
 	require.NoError(t, run.Process.Signal(syscall.SIGTERM))
 	_ = run.Wait()
 	require.Equal(t, exitcode.Cancelled, run.ProcessState.ExitCode())
 }
 
-// A killed run cannot stop its target, but the target detects the end of the run.
+// A killed `windtunnel run` cannot stop the process of its built-in target, but the target detects the end of the run.
 func TestAKilledRunLeavesNoTargetBehind(t *testing.T) {
 	need.Long(t)
 	t.Parallel()

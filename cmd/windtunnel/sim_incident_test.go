@@ -29,7 +29,8 @@ var failoverBugs = []failoverBug{
 	{"gate-restart-forgets-closed-windows", "gate", "gate replaced"},
 }
 
-// With -record, this test saves the results for testdata/incidents.
+// This test kills a node of a real cluster that has a bug. `windtunnel sim --incident` must find the bug in simulation
+// from the job's result alone. With -record, the test saves the results for testdata/incidents.
 func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
@@ -61,6 +62,7 @@ func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
 			require.Equal(t, exitcode.Failed, f.run("replay", filepath.Join(found.Dir, file)).end())
 		})
 	}
+	// f39a7f30 is the commit of an earlier release, whose failure files must still replay.
 	t.Run("a failure file of f39a7f30", func(t *testing.T) {
 		file, err := filepath.Abs("../../testdata/released/f39a7f30/failures/incident.json")
 		require.NoError(t, err)
@@ -159,7 +161,7 @@ func TestARealOutageIsReproduced(t *testing.T) {
 	need.RealTime(t)
 	t.Parallel()
 	for _, c := range []struct {
-		name, load string
+		name, load string // load is the duration of the job's load
 		happen     func(f *fleet)
 		event      string
 		outcome    string

@@ -53,6 +53,7 @@ func TestReplayExportsItsTrace(t *testing.T) {
 	require.Len(t, left, 5, "something unfinished is left behind")
 }
 
+// A picture is a file that shows a run: the HTML page of --trace, or an export of --export.
 func TestPictureThatCannotBeWrittenIsReportedBeforeTheReplay(t *testing.T) {
 	t.Parallel()
 	failure, folder := madeUpFailure(t, explore.Choices{}), t.TempDir()

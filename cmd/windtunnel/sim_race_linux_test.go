@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 
+// The mutant omits a lock, which causes a data race that only sim --race finds.
 func TestSimFindsAndReplaysADroppedLock(t *testing.T) {
 	need.Full(t)
 	text, err := os.ReadFile("../../testdata/mutants/race-queue-closed-without-the-lock.txtar")

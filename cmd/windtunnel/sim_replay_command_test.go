@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestReplayOfATestsFailureRunsItsTest(t *testing.T) {
+func TestReplayRunsTheGoTestThatWroteTheFailureFile(t *testing.T) {
 	need.Unix(t)
 	folder := t.TempDir()
 	t.Chdir(folder)
@@ -23,6 +23,8 @@ func TestReplayOfATestsFailureRunsItsTest(t *testing.T) {
 		"func TestDeposits(t *testing.T) {}\n\n" +
 		`func TestAll(t *testing.T) { simtest.Budget(t, o, []simtest.Scenario{{Name: "overdraft"}}) }`
 	require.NoError(t, os.WriteFile("bank/bank_test.go", []byte(test), 0o600))
+	// A fake go command prints its arguments and fails. For a test named "unfollowed" it reports that the failure file
+	// does not fit the code.
 	const goCommand = `#!/bin/sh
 printf '[%s]' "$@"
 for last; do :; done
@@ -50,6 +52,7 @@ exit 1
 		{"TestDeposits/unfollowed", nil, 3, "[-sim.report="},
 		{"overdraft", nil, 1, "\n[test][./bank][-run][^TestAll$][-sim.replay=FILE]"},
 		{"TestElsewhere", nil, 2, "\n  go test PACKAGE -run '^TestElsewhere$' -sim.replay=FILE\n"},
+		// "zombies" is a scenario that release cd3ad208 had, and that this program lacks.
 		{"zombies", nil, 2, "the stored failure: once\nif the scenario was one of windtunnel's own, release cd3ad208"},
 		{"somebody-elses", nil, 2, "this program has no scenario \"somebody-elses\"; `windtunnel scenarios` lists"},
 	} {

@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// A test whose C code waits in virtual time is searched as usual. If a timeout of its C code expires in real time, the
+// search gives no verdict instead of reporting a failure.
 func TestCCodeHasVirtualTimeOrNoVerdict(t *testing.T) {
 	need.Compiler(t)
 	need.CC(t)

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The module's tests check what the comments of package sim/cluster promise. One of them has a race between machines.
+// The tests of the module in testdata/cluster check what the comments of package sim/cluster promise. Some fail on
+// purpose; TestCopiesLinesInOneOrder has a race between nodes.
 func TestClustersOfOrdinaryPrograms(t *testing.T) {
 	need.Full(t)
 	inClusterModule(t)
@@ -44,7 +45,7 @@ func TestClustersOfOrdinaryPrograms(t *testing.T) {
 	require.Contains(t, out, "b has ")
 }
 
-// A crash is a failure also where an exit is expected.
+// A crash of a node's program is a failure even if the test expects the program to exit.
 func TestClustersReportCrashesAndOutput(t *testing.T) {
 	inClusterModule(t)
 	code, out := testCommandLine(t, "test", "./crashes", "--seed", "1", "--seeds", "2", "--for", "20m", "--shrink", "0")

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The search varies the time of day and splits writes, also in a cluster, whose clocks and files still agree.
+// The search varies the time of day, and splits TCP writes into several reads. It also does so in a cluster, where the
+// clocks of the nodes and the times of files must still agree.
 func TestClustersAndTestsRunUnderOtherConditions(t *testing.T) {
 	need.Full(t)
 	enterModule(t, "testdata/conditions")

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
-// debugsNodeA replays a failure of a cluster with a fake debugger, which records the arguments of the process that
-// waits to be debugged.
+// debugsNodeA checks that --debug-node attaches a debugger to node a while it replays a cluster's failure file. A fake
+// dlv records the command line of the process to which it attaches.
 func debugsNodeA(t *testing.T, file string) {
 	t.Helper()
 	folder := t.TempDir()
@@ -24,7 +24,7 @@ func debugsNodeA(t *testing.T, file string) {
 	require.Contains(t, out, "node a waits at its start number 1")
 	seen, err := os.ReadFile(filepath.Join(folder, "seen"))
 	require.NoError(t, err)
-	require.Contains(t, string(seen), "NeverReady")
+	require.Contains(t, string(seen), "NeverReady") // part of the name of the test, which the node's process runs
 
 	code, out = testCommandLine(t, "test", "--replay", file, "--debug-node", "b")
 	require.Equal(t, exitcode.NotStarted, code, out)

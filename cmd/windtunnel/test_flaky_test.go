@@ -34,6 +34,7 @@ func TestReportSaysThatShrinkingHasRunOutOfTime(t *testing.T) {
 	require.Contains(t, out, "shrinking has run out of time")
 }
 
+// --flaky first repeats plain go test in a loop, and then searches for the failure of that loop in the simulation.
 func TestFlakySearchesForTheFailureThatItsPlainLoopHasSeen(t *testing.T) {
 	need.Full(t)
 	need.CC(t)

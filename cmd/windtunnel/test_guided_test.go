@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// inGuidedModule changes to a copy of the module with bugs that an unguided search seldom finds.
+// inGuidedModule changes to a copy of the module testdata/guided. Its bugs need a guided search, which derives runs
+// from earlier runs that saw something new; purely random runs seldom find them.
 func inGuidedModule(t *testing.T) {
 	t.Helper()
 	need.Compiler(t)
@@ -93,7 +94,8 @@ func TestGuidedSearchWithLongDelaysFindsASleep(t *testing.T) {
 	require.Regexp(t, `\n[123]\d runs of 1 test`, out, "it ends before --seeds")
 }
 
-// Nodes never exit: they lose their power, or are killed when the test ends.
+// Code coverage must include the code of nodes, although nodes never exit normally: they lose their power, or are
+// killed when the test ends.
 func TestGuidedSearchCoversTheRecoveryOfNodes(t *testing.T) {
 	inGuidedModule(t)
 	const recovery = "\n  Journal.recoverTail at journal/journal.go:"
@@ -120,7 +122,7 @@ func TestGuidedSearchCoversTheRecoveryOfNodes(t *testing.T) {
 	require.ElementsMatch(t, blocks.FindAllString(read("plain.out"), -1), blocks.FindAllString(read("search.out"), -1))
 }
 
-func TestFlagsOfGuidanceAreChecked(t *testing.T) {
+func TestInvalidFlagsOfTheGuidedSearchAreRejected(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, flags := range [][]string{
 		{"--until-quiet=-1"}, {"--cover", "--replay", "f.json"}, {"-coverprofile", "missing/cover.out"},

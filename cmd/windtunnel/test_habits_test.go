@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// enterHabits changes to a copy of the module in testdata/habits.
+// enterHabits changes to a copy of the module in testdata/habits. Its packages imitate the habits of real tests, such
+// as defining flags, writing into the source tree, or depending on other tests.
 func enterHabits(t *testing.T) {
 	t.Helper()
 	need.Compiler(t)
@@ -30,6 +31,7 @@ func expect(t *testing.T, code int, line string) string {
 	return out
 }
 
+// habitFlags gives a search a fixed seed and 100 runs, with a time limit that does not cut it short.
 const habitFlags = " --seed=1 --seeds=100 --for=20m"
 
 func onlyFailureFile(t *testing.T, pattern string) string {
@@ -79,7 +81,8 @@ func TestTestsAreSearchedTogetherWithOtherTestsOfTheirPackage(t *testing.T) {
 	}
 }
 
-// failuresOfOrders returns the files in the folder out by the last word of their message.
+// failuresOfOrders returns the paths of the two failure files of package orders in the folder out, keyed by the last
+// word of each failure's message.
 func failuresOfOrders(t *testing.T) map[string]string {
 	t.Helper()
 	files := map[string]string{}

@@ -13,12 +13,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 )
 
+// searchHolds searches a test of testdata/holds. That module's bugs need a hold: a goroutine that stands still between
+// two steps while a fault begins.
 func searchHolds(t *testing.T, test string, flags ...string) (code int, out string) {
 	t.Helper()
 	search := []string{"test", ".", "--run", "^" + test + "$", "--seed=1", "--for=20m"}
 	return testCommandLine(t, append(search, flags...)...)
 }
 
+// editJanitor replaces a text in janitor.go, the source of the server in the test's copy of the module.
 func editJanitor(t *testing.T, old, changed string) {
 	t.Helper()
 	text, err := os.ReadFile("janitor.go")

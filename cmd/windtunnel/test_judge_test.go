@@ -69,7 +69,8 @@ func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
 	require.Regexp(t, `FAIL: \S+TestEventually: .*\nit "ends"\n +not so within 1m0s: two\n +lines\n`, out)
 }
 
-// The example is linearizable. It is not if two writes with one version count as the same.
+// The key-value example is linearizable. The test then adds a bug, by which the store no longer breaks the tie between
+// two writes with the same version, and the search must find it.
 func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
 	need.Full(t)
 	enterModule(t, "../../examples/keyvalue")
@@ -90,7 +91,7 @@ func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
 
 // replay --explain reruns a failure from several of its steps. Reruns that begin before the goroutine's delay get other
 // delays, so few of them fail.
-func TestChecksOfAFailureSayWhenItBecameLikely(t *testing.T) {
+func TestReplayExplainSaysWhenAFailureBecameLikely(t *testing.T) {
 	need.Compiler(t)
 	enterModule(t, "testdata/checks")
 	code, out := testCommandLine(t, "test", ".", "--run", "Race", "--seed", "1", "--seeds", "100", "--for", "20m")

@@ -14,8 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 )
 
-// kernels describes the tests of testdata/kernels, each of which is a minimal example of a bug: the kind of its
-// failure, and a part of the line at which a goroutine must be delayed.
+// kernels describes the bug kernels in testdata/kernels, which are tests that each hold a minimal example of a bug.
+// kind is the kind of the test's failure, and delayed is a part of the source line at which a goroutine must be
+// delayed.
 var kernels = map[string]struct{ kind, delayed string }{
 	"TestCheckThenAct":          {"wrong result", "mu.Lock()"},
 	"TestLostWakeUp":            {"deadlock", "changed.Wait()"},
@@ -40,7 +41,7 @@ func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
 		var line struct {
 			Type, Test, Kind string
 			Runs             int
-			Held             []narrative.Delay
+			Held             []narrative.Delay // the delays that the failure needs
 		}
 		require.NoError(t, json.Unmarshal([]byte(text), &line), text)
 		switch line.Type {

@@ -19,7 +19,9 @@ import (
 // These tests run the standard library's own tests on the patched runtime and library. They check that the overlay
 // behaves like the code that it replaces.
 
-// A difference is an entry of testdata/stdlib/differences.txt.
+// A difference is an entry of testdata/stdlib/differences.txt: tests that do not simply pass a search. Its outcome is
+// "fails" (they cannot be searched), "real" (they need real sockets), "races" (some schedule may fail them) or "slow"
+// (they are left out). The outcome "long" means "slow", except in the full suite.
 type difference struct {
 	outcome, pkg string
 	tests        *regexp.Regexp
@@ -106,12 +108,12 @@ func checkLibrary(t *testing.T, seeds string, packages ...string) {
 	}
 }
 
-func TestGosOwnTestsOfTimeAndSynchronization(t *testing.T) {
+func TestStandardLibraryTestsOfTimeAndSyncPassOnTheOverlay(t *testing.T) {
 	need.Full(t)
 	checkLibrary(t, "3", "time", "context", "sync")
 }
 
-func TestGosOwnTestsWithEachRelease(t *testing.T) {
+func TestStandardLibraryTestsPassOnTheOverlayOfEachRelease(t *testing.T) {
 	need.Full(t)
 	for _, release := range gotool.Releases() {
 		t.Run(release, func(t *testing.T) {

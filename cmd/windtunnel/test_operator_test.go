@@ -24,6 +24,7 @@ func TestClustersWorkloadsKeepTheirLimitInTheLastPowerCut(t *testing.T) {
 	require.Contains(t, out, "TestMirrorLimited, 1 run")
 }
 
+// The operator is the goroutine of a workload that performs administrative actions, such as a snapshot or an upgrade.
 func TestClustersShrinkAndReplayTheActionsOfAnOperator(t *testing.T) {
 	inClusterModule(t)
 	folder := t.TempDir()

@@ -26,7 +26,8 @@ func TestUncheckedOperationsOfTypesAreReportedBesideAFailure(t *testing.T) {
 	require.Contains(t, out, "had a rare random result")
 	require.NotContains(t, out, "Ping")
 
-	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another Go release may change the schedule.
+	// A failure file of an older release must still replay. Another Go release may change the schedule.
+	if strings.HasPrefix(runtime.Version(), "go1.26") {
 		_, out = testCommandLine(t, "test", "--replay", released)
 		require.Contains(t, out, "replayed: identical", "has sim/ops gained a scheduling point?")
 	}

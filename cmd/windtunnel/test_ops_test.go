@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// All but one of the module's types have a bug that go test seldom finds.
+// The tests in testdata/ops use package sim/ops to call the methods of types concurrently. All but one of these types
+// have a bug that go test seldom finds.
 func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 	need.Full(t)
 	root, err := filepath.Abs("../..")
@@ -29,7 +30,7 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 		planted = append(planted, "LockOrder", "SendAfterClose", "StopDuringStart", "CheckThenAct", "StaleAfterReset",
 			"LostUpdate", "CloseDuringSleep", "RestartBesideWait")
 	}
-	// The number of runs ends the search, also on a busy machine.
+	// --for is long, so that --seeds ends the search even on a busy machine.
 	code, out := testCommandLine(t, "test", ".", "--run", "^Test("+strings.Join(planted, "|")+"|Correct)$",
 		"--seed", "1", "--seeds", "20", "--for", "20m", "--shrink", "10s")
 	require.Equal(t, exitcode.Failed, code, out)

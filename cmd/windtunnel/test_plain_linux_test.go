@@ -23,7 +23,7 @@ import (
 )
 
 // plainModule is a module in the working directory, whose packages come from a file in testdata/plain. Each package has
-// a failing form and a corrected form.
+// a failing form and a corrected form. The file marks their differences as «failing¦corrected».
 type plainModule struct {
 	t     *testing.T
 	files map[string]string // by path, with both forms
@@ -81,7 +81,8 @@ func (m plainModule) write(form string) {
 	}
 }
 
-// run runs a command as a process, which has the network namespace of a user's command, and checks its exit code.
+// run runs windtunnel and checks its exit code. It starts a separate process, so that the network namespace is the same
+// as for a user's command.
 func (m plainModule) run(want int, args ...string) string {
 	m.t.Helper()
 	code, out := m.try(args...)
@@ -89,6 +90,7 @@ func (m plainModule) run(want int, args ...string) string {
 	return out
 }
 
+// try is run without the check of the exit code.
 func (m plainModule) try(args ...string) (code int, out string) {
 	c := command(m.t, args...)
 	c.Dir = ""
@@ -97,6 +99,7 @@ func (m plainModule) try(args ...string) (code int, out string) {
 	return c.ProcessState.ExitCode(), string(printed)
 }
 
+// plainSearch returns the arguments of a short search, which includes the plain run.
 func plainSearch(more ...string) []string {
 	return append([]string{"test", "--seed=1", "--seeds=3", "--for=1h", "--shrink=0"}, more...)
 }

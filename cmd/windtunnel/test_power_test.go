@@ -31,8 +31,8 @@ func enterModule(t *testing.T, folder string) {
 	t.Chdir(module)
 }
 
-// The check for stores finds and explains each deliberate bug of the logstore example within 100 seeds. The correct
-// store passes.
+// The power cuts in the tests of the logstore example find and explain each of its deliberate bugs within 100 seeds.
+// The correct store passes.
 func TestPowerCutsFindTheMistakesOfAStore(t *testing.T) {
 	need.Full(t)
 	enterModule(t, "../../examples/logstore")
@@ -64,7 +64,7 @@ func TestPowerCutsFindTheMistakesOfAStore(t *testing.T) {
 	}
 }
 
-// Faults of machines and disks happen as the run decides. What a program has synced survives all of them.
+// The search chooses when nodes and disks fail. What a program has synced survives all these faults.
 func TestDisturbancesFindAMissingSync(t *testing.T) {
 	need.Full(t)
 	enterModule(t, "testdata/ledger")
@@ -86,7 +86,7 @@ func TestDisturbancesFindAMissingSync(t *testing.T) {
 	require.Contains(t, out, " is lost; there are ")
 }
 
-// Three servers of hashicorp/raft keep what they have confirmed. Without a sync of their log they do not.
+// Three servers of hashicorp/raft keep the entries that they have acknowledged, but only if they sync their log.
 func TestPowerCutsFindARaftLogWithoutSync(t *testing.T) {
 	need.Full(t)
 	root, err := filepath.Abs("../..")
@@ -102,7 +102,7 @@ func TestPowerCutsFindARaftLogWithoutSync(t *testing.T) {
 		`(?s)--- FAIL: \S+raft\.TestEntriesAreKeptWithoutSync: .* of /var/lib/raft/raft\.db at \d+ are lost`, out)
 	require.NotContains(t, out, "raft.TestReadsAreLinearizable:")
 	require.Regexp(t, `--- FAIL: \S+raft\.TestReadsBy\w+: broken invariant.*\nthe register is linearizable\n`, out)
-	// The report may list both under one cause.
+	// The report may list the two failing tests below under one cause.
 	for _, test := range []string{"TestReadsByLease", "TestReadsByLeaderFlag"} {
 		require.Regexp(t, `(--- FAIL: \S+|also in )`+test, out)
 	}

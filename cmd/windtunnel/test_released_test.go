@@ -35,8 +35,8 @@ func TestClustersAndProgramsOfTheReleasedVersionReplay(t *testing.T) {
 	}
 }
 
-// Release 0a92090c has searched the sample module of release dec3f642 and merged the result. This version continues
-// from that folder, as the next nightly search would.
+// Release 0a92090c has searched the sample module of release dec3f642, and `windtunnel merge` has written the result to
+// a folder. This version continues from that folder, as the next nightly search would.
 func TestAGoTestFailureOfTheReleasedVersionStaysKnownInItsMergedFolder(t *testing.T) {
 	need.Compiler(t)
 	merged, err := filepath.Abs("../../testdata/released/0a92090c/merged")

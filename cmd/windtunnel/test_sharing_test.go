@@ -27,8 +27,9 @@ func TestRacesForFilesAreFoundAndConfirmed(t *testing.T) {
 	}
 }
 
-// The failure needs a delay at one of the folders that os.RemoveAll finds, so its trace depends on their order.
-func TestAFailureWithFilePointsReplaysOnEachFileSystem(t *testing.T) {
+// The failure needs a delay at one of the folders that os.RemoveAll finds, so its trace depends on the order in which
+// the file system lists them.
+func TestAFailureWithDelayedFileOperationsReplaysOnEachFileSystem(t *testing.T) {
 	search := searchIn(t, "testdata/sharing")
 	for i, folder := range []string{os.TempDir(), "/dev/shm"} {
 		if i > 0 && !canRunFrom(t, folder) {
@@ -59,7 +60,7 @@ func TestARaceInASharedTransportIsFound(t *testing.T) {
 }
 
 // --flaky finds a failure that needs another test of the package to run in the same process.
-func TestFlakySimulatesNeighbors(t *testing.T) {
+func TestFlakyRunsATestTogetherWithOtherTestsOfItsPackage(t *testing.T) {
 	search := searchIn(t, "testdata/sharing")
 	out := search(exitcode.Failed, "./neighbor", "--flaky", "TestReminder", "--seeds", "100")
 	require.Contains(t, out, "it fails in one process with TestSignUp")

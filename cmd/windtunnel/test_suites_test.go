@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// searchIn changes to a copy of a module, and returns a function that searches it.
+// searchIn changes to a copy of a module, and returns a function that searches it. That function requires the given
+// exit code, and returns the output.
 func searchIn(t *testing.T, module string) func(code int, flags ...string) string {
 	t.Helper()
 	need.Compiler(t)
@@ -28,8 +29,9 @@ func searchIn(t *testing.T, module string) func(code int, flags ...string) strin
 	}
 }
 
-// A subtest that cannot run does not keep the other subtests from being searched.
-func TestBrokenSubtestCostsOnlyItself(t *testing.T) {
+// A suite is a test with several subtests and concurrent code, whose subtests are also searched alone. A subtest that
+// cannot run does not keep the other subtests from being searched.
+func TestBrokenSubtestDoesNotStopTheOthers(t *testing.T) {
 	search := searchIn(t, "testdata/suites")
 	out := search(exitcode.Failed, "--run", "Broken", "--json")
 	require.Contains(t, out, `"test":"TestBroken","subtest":"TestBroken/counts_(a+b)","kind":"wrong result"`)

@@ -63,8 +63,8 @@ func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 	require.Contains(t, out, "--- FAIL: example.com/counter.TestLoadsOnce: wrong result, in the replay of its file")
 }
 
-// debugged replays a failure with a fake debugger, which only runs the test. It returns the output of the command and
-// the output of the test.
+// debugged replays a failure with a fake debugger, which only runs the test. It returns the output of the command (out)
+// and the output of the test (seen).
 func debugged(t *testing.T, file string) (out, seen string) {
 	t.Helper()
 	folder := t.TempDir()

@@ -18,7 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// The test of this module fails only if the calls of sync/atomic in racySeat are points of the schedule.
+// These are the files of a sample module, example.com/hall, in which two guests race for a seat. Its test fails only if
+// the calls of sync/atomic in racySeat are points at which the search can delay a goroutine.
 const (
 	racySeat = `package seat
 
@@ -82,7 +83,7 @@ func findsTheSeatTakenTwice(t *testing.T, args ...string) (out string) {
 	return out
 }
 
-func TestEachFileThatGoTestCompilesGetsItsPoints(t *testing.T) {
+func TestEachFileThatGoTestCompilesIsInstrumented(t *testing.T) {
 	need.Compiler(t)
 	for name, c := range map[string]struct {
 		files                  sourceTree
@@ -145,7 +146,8 @@ func requireSeatCovered(t *testing.T) {
 	require.Regexp(t, `seat/a\.go:\S+ 3 1\n`, string(profile), "the three statements of Take")
 }
 
-// replaysWithNewestGo checks the only failure file of a package.
+// replaysWithNewestGo requires that a package's only failure file was recorded with the newest Go, and that its replay
+// fails with the message.
 func replaysWithNewestGo(t *testing.T, folder, message string) {
 	t.Helper()
 	paths, err := filepath.Glob(folder + "/testdata/failures/*.json")
@@ -161,7 +163,7 @@ func replaysWithNewestGo(t *testing.T, folder, message string) {
 
 // The test turns off the confirmation with plain go test, for which each Go release would compile its standard library
 // once more.
-func TestEachTestedGoSearchesAModule(t *testing.T) {
+func TestASearchWorksWithEachSupportedGoRelease(t *testing.T) {
 	need.Compiler(t)
 	for _, release := range gotool.Releases() {
 		t.Run(release, func(t *testing.T) {
@@ -176,7 +178,7 @@ func TestEachTestedGoSearchesAModule(t *testing.T) {
 }
 
 // The module uses a generic method, which only the newest Go compiles.
-func TestNewestGoSearchesATestWithItsSyntax(t *testing.T) {
+func TestASearchAcceptsTheSyntaxOfTheNewestGo(t *testing.T) {
 	need.Full(t)
 	t.Setenv("GOTOOLCHAIN", gotool.Newest())
 	enterHall(t, sourceTree{
@@ -207,7 +209,7 @@ func TestANewerGoIsTriedAfterASelfCheck(t *testing.T) {
 		"go1.99 is newer than any Go that windtunnel was tested with; the self-check has passed")
 }
 
-func TestNewestGoSearchesACluster(t *testing.T) {
+func TestAClusterSearchWorksWithTheNewestGo(t *testing.T) {
 	need.Full(t)
 	inClusterModule(t)
 	t.Setenv("GOTOOLCHAIN", gotool.Newest())

@@ -37,7 +37,7 @@ func searchWorkloads(t *testing.T, flags ...string) (out string, failures map[st
 }
 
 // The built-in workloads, such as a set, a counter and a queue, pass with correct servers and fail with faulty servers.
-func TestClustersHaveReadyWorkloads(t *testing.T) {
+func TestClustersHaveBuiltInWorkloads(t *testing.T) {
 	out, failures, runs := searchWorkloads(t, "--skip", "^Test(FirstStart|Recovery|Ends)", "--seeds", "8")
 	for _, name := range []string{
 		"Set", "Counter", "Queue", "EventualSet", "EventualCounter", "Histories", "ExitAtFirstStart",
@@ -96,6 +96,8 @@ func TestClustersWorkloadsDisturbTheFirstStart(t *testing.T) {
 	require.Contains(t, out, "no acknowledged write is lost")
 }
 
+// A server that writes its identity file in place at its first start fails if it crashes meanwhile. It passes if it
+// renames the file into place, or is only paused.
 func TestClustersWorkloadsCrashWithinTheFirstStart(t *testing.T) {
 	inClusterModule(t)
 	code, out := testCommandLine(t, "test", "./workloads", "--run", "^TestFirstStart.", "--seed", "1", "--seeds", "30",

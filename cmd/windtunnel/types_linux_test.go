@@ -21,7 +21,8 @@ func enterCopyOfTypes(t *testing.T, folder string) {
 	t.Chdir(module)
 }
 
-// searchTypes runs a --types search whose time limit is so long that only the number of runs ends it.
+// searchTypes runs windtunnel test --types, which generates and searches a concurrent test for each type of a module.
+// Its time limit is so long that only the number of runs ends the search. want is the expected exit code.
 func searchTypes(t *testing.T, want int, args ...string) string {
 	t.Helper()
 	code, out := testCommandLine(t, append([]string{"test", "--types", "--seed", "1", "--for", "20m"}, args...)...)

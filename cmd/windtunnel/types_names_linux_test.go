@@ -22,6 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// plantedTypes are the types in testdata/ops/planted.go that have a deliberate bug.
 var plantedTypes = strings.Fields(`LostWakeUp DoubleClose OffByOne SendInGoroutine LeakOnTimeout LockOrder
 	SendAfterClose StopDuringStart CheckThenAct StaleAfterReset LostUpdate CloseDuringSleep RestartBesideWait`)
 
@@ -29,6 +30,7 @@ var plantedTypes = strings.Fields(`LostWakeUp DoubleClose OffByOne SendInGorouti
 type words struct{ methods, fields, comments []string }
 
 var (
+	// suggestive has names and comments that hint at a way of using the type, but forbid no call.
 	suggestive = words{
 		methods: strings.Fields(`Len Lend Count Size Stats Rate Snapshot Empty String Error Format Init Setup Configure
 			SetLimit With New Start Open Run Serve Close Stop Shutdown Wait Done Release Commit Fatal Panic Exit Halt

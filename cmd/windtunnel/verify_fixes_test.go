@@ -98,7 +98,9 @@ func TestPing(t *testing.T) {
 }
 `
 
-func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
+// Each case is a flaky test with some edits that try to fix it. `windtunnel verify` must make the test fail again after
+// each wrong fix, and must accept the right ones. Most labels say how many delays the original failure needs.
+func TestVerifyRejectsTheUsualWrongFixes(t *testing.T) {
 	need.Full(t)
 	need.CC(t)
 	fix := func(code string) []string { return []string{"// FIX", code} }

@@ -35,8 +35,8 @@ func TestVerifyRepeatsTheLoopThatHasFailed(t *testing.T) {
 		{"fixed", []string{bug, "false"}, exitcode.OK, `(?s)fixed, with 99%.*plain go test.*a sleep or a retry`},
 	})
 
-	// The sample's test binary is not in any cache, so the control run with the unfixed code must be built from a
-	// commit.
+	// sample.json is a stored failure file whose test binary is not in any cache. So the control run with the unfixed
+	// code must be built from a commit.
 	code, out = r.run("verify", "sample.json", "--for", "2s")
 	require.Equal(t, exitcode.Incomplete, code, out)
 	require.Contains(t, out, "cannot tell")

@@ -19,14 +19,17 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// edit is a change of a test with a bug, and what verify says about it.
+// edit is a change to the source of a test that has a bug, with the exit code and the output that `windtunnel verify`
+// must give for it.
 type edit struct {
 	name     string
 	replaced []string // pairs of an old and a new text
 	code     int
-	says     string
+	says     string // a regular expression
 }
 
+// verifyEdits applies each edit to the text buggy, writes the result to the file source, and verifies the failure file
+// against it.
 func (r repository) verifyEdits(file, source, buggy string, edits []edit) {
 	r.t.Helper()
 	for _, e := range edits {
@@ -38,6 +41,7 @@ func (r repository) verifyEdits(file, source, buggy string, edits []edit) {
 	}
 }
 
+// onlyFailure returns the path of the only failure file in a folder.
 func onlyFailure(t *testing.T, folder string) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(folder, "*-*.json"))
@@ -91,6 +95,7 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 	}
 	require.NoError(t, os.WriteFile("a_test.go", []byte(countingTest), 0o600))
 
+	// A failure file of an older release has no failure rate, so --before measures the rate at the commit with the bug.
 	released, err := explore.ReadFile(file)
 	require.NoError(t, err)
 	released.Config = map[string]string{"machine model": "2"}

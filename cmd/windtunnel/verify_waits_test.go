@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// viewCounter loses an update.
+// viewCounter is a source file with a lost update. The test applies its fixes by replacing text, such as "// FIX".
 const viewCounter = `package shop
 
 import ("sync/atomic"; "time")
@@ -28,7 +28,8 @@ func view(first bool) {
 }
 `
 
-// pausingTest sleeps instead of waiting for its goroutines. The sleep is there before the fix, too.
+// pausingTest sleeps instead of waiting for its goroutines; WAIT is replaced by some kind of sleep. The sleep is there
+// before the fix, too.
 const pausingTest = `package shop
 
 import ("context"; "testing"; "time")
@@ -47,6 +48,8 @@ func TestViews(t *testing.T) {
 
 func TestVerifyDoesNotBlameAFixForAnExistingSleep(t *testing.T) {
 	need.Compiler(t)
+	// limit matches a verdict that confirms the fix, and adds that a long delay only outlasts the test's unchanged
+	// wait.
 	const limit = `fixed, with 99% confidence\n(?s).*only a delay of \S+ at a.go:11 .* unchanged wait at a_test.go:10\n`
 	atomic := []string{"Store(views.Load() + 1)", "Add(1)"}
 	edits := []edit{

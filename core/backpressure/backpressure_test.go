@@ -14,7 +14,7 @@ import (
 func TestLevelRisesAtOnceAndFallsTenPointsLower(t *testing.T) {
 	var gauge backpressure.Gauge
 	for _, step := range []struct {
-		fill float64
+		fill float64 // how full the buffer is, from 0 to 1
 		want backpressure.Level
 	}{
 		{0.69, backpressure.None},

@@ -24,16 +24,16 @@ type Cond struct {
 	locker sync.Locker
 
 	mu      leaf.Guard
-	chosen  leaf.Edge // orders a waiter after a Signal that chooses it just as it gives up
+	chosen  leaf.Edge // a happens-before edge from a Signal to a waiter that it chooses just as the waiter gives up
 	waiting []core.Signal
 }
 
 // NewCond returns a condition variable for the state that locker guards. locker must be from env.NewLocker.
 func NewCond(env core.Env, locker sync.Locker) *Cond { return &Cond{env: env, locker: locker} }
 
-// Wait unlocks the lock, waits for Signal or Broadcast, and always locks the lock again before it returns. A
-// Signal after the unlocking is never missed. If ctx ends first, Wait returns context.Cause(ctx) and has used up
-// no Signal. The caller must hold the lock; unlocking an unlocked one panics or ends the process.
+// Wait unlocks the lock, waits for Signal or Broadcast, and always locks the lock again before it returns. A Signal
+// after the unlocking is never missed. If ctx ends first, Wait returns context.Cause(ctx) and has used up no Signal.
+// The caller must hold the lock; otherwise Wait panics or ends the process.
 func (c *Cond) Wait(ctx context.Context) error {
 	signal := c.env.NewSignal()
 	c.mu.Lock()

@@ -20,9 +20,9 @@ import (
 // operations are the calls of one value that never wait, each named by a letter.
 type operations map[rune]func()
 
-// counterparts are one of our types, and the type of Go that it replaces.
+// counterparts pairs a type of ours with the type of Go that it replaces.
 type counterparts struct {
-	letters string
+	letters string                  // the names of all operations
 	longest int                     // the length of the longest sequence of calls that is tried
 	isValid func(calls string) bool // nil if every sequence is valid
 	ours    func(env core.Env) operations

@@ -16,9 +16,9 @@ type Queue[T any] struct {
 	env   core.Env
 	bound int
 
-	mu      leaf.Guard
-	order   leaf.Channel
-	closing leaf.Edge
+	mu      leaf.Guard   // a mutex that also reports to the race detector
+	order   leaf.Channel // for the race detector: a put happens before the take of its item
+	closing leaf.Edge    // for the race detector: Close happens before ErrClosed is returned
 	items   []T
 	closed  bool
 	putters waitQueue
@@ -109,10 +109,10 @@ func (q *Queue[T]) wake() {
 	}
 }
 
-// Putting returns the case that adds an item.
+// Putting returns a Case, for Select, that adds an item.
 func (q *Queue[T]) Putting(item T) Case { return putting[T]{q, item} }
 
-// Taking returns the case that takes an item and stores it in *into. If another case is chosen, *into is
+// Taking returns a Case, for Select, that takes an item and stores it in *into. If another case is chosen, *into is
 // unchanged.
 func (q *Queue[T]) Taking(into *T) Case { return taking[T]{q, into} }
 
@@ -145,12 +145,14 @@ func (t taking[T]) attempt() (bool, error) {
 func (t taking[T]) enlist(signal core.Signal) { t.queue.enlist(&t.queue.takers, signal) }
 func (t taking[T]) leave(signal core.Signal)  { t.queue.leave(&t.queue.takers, signal) }
 
+// enlist adds the signal of a waiting task to a wait queue.
 func (q *Queue[T]) enlist(l *waitQueue, signal core.Signal) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	l.enlist(signal)
 }
 
+// leave removes a signal from a wait queue, and passes on a wake-up that its task may not have used.
 func (q *Queue[T]) leave(l *waitQueue, signal core.Signal) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

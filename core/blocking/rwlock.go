@@ -14,11 +14,11 @@ type RWLock struct {
 	env core.Env
 
 	mu      leaf.Guard
-	written leaf.Edge // released by Unlock
-	read    leaf.Edge // released by RUnlock
+	written leaf.Edge // happens-before edge for the race detector, released by Unlock
+	read    leaf.Edge // likewise, released by RUnlock
 	writing bool
 	reading int
-	writers waitQueue
+	writers waitQueue // writers that wait
 	readers waitQueue // readers that wait
 }
 
@@ -114,12 +114,14 @@ func (l *RWLock) leave(in *waitQueue, signal core.Signal) {
 	l.wake()
 }
 
+// writer is the Case that takes the lock for writing.
 type writer struct{ lock *RWLock }
 
 func (w writer) attempt() (bool, error)    { return w.lock.TryLock(), nil }
 func (w writer) enlist(signal core.Signal) { w.lock.enlist(&w.lock.writers, signal) }
 func (w writer) leave(signal core.Signal)  { w.lock.leave(&w.lock.writers, signal) }
 
+// reader is the Case that takes the lock for reading.
 type reader struct{ lock *RWLock }
 
 func (r reader) attempt() (bool, error)    { return r.lock.TryRLock(), nil }

@@ -158,7 +158,7 @@ func TestWriterThatGivesUpLetsReadersIn(t *testing.T) {
 	})
 }
 
-func TestUnlockOfWhatIsNotLockedPanics(t *testing.T) {
+func TestUnlockWithoutALockPanics(t *testing.T) {
 	lock := blocking.NewRWLock(newEnv(t))
 	require.Panics(t, lock.Unlock)
 	require.Panics(t, lock.RUnlock)
@@ -169,7 +169,7 @@ func TestUnlockOfWhatIsNotLockedPanics(t *testing.T) {
 }
 
 // Deferred calls of a crashed node's tasks find locks and queues in any state; none of them may hang.
-func TestCrashWhileTasksWaitAndHoldEndsThem(t *testing.T) {
+func TestACrashEndsTasksThatWaitForOrHoldLocks(t *testing.T) {
 	simtest.Check(t, func(r *check.Run) {
 		w := r.World(sim.Config{IgnoreDataRaces: true})
 		boots := 0

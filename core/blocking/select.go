@@ -36,9 +36,9 @@ func TrySelect(cases ...Case) (index int, err error) {
 	return -1, nil
 }
 
-// await registers its signal before it checks the cases, so that it is notified of every change after the check.
-// It does not call leave in a deferred call: a task dies only with its whole node, and then nobody is left to
-// notify.
+// await implements Select; point names the operation in traces. It registers its signal before it checks the cases, so
+// that it is notified of every change after the check. It does not call leave in a deferred call: a task dies only with
+// its whole node, and then nobody is left to notify.
 func await(ctx context.Context, env core.Env, point string, cases []Case) (int, error) {
 	env.Yield(point)
 	if i, err := TrySelect(cases...); i >= 0 {

@@ -13,7 +13,7 @@ type WaitGroup struct {
 	env core.Env
 
 	mu    leaf.Guard
-	done  leaf.Edge // released by each decrease of count
+	done  leaf.Edge // a happens-before edge for the race detector, from each decrease of count to Wait
 	count int
 	zero  *core.Latch // opens when the count becomes zero; nil while it is zero
 }

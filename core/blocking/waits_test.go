@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/blocking"
 )
 
-// Two tasks wait for one token, which is announced by one Signal. One of them may give up before, during or after
-// the Signal. If it finds the token, it signals the other one. So the patient task always gets the token, unless
-// a Signal is lost.
+// Two tasks wait for one token, which is announced by one Signal. The impatient task may give up before, during or
+// after the Signal. If it finds the token, it signals the patient task. So the patient task always gets the token,
+// unless a Signal is lost.
 func TestSignalIsNotLostWithAWaiterThatGivesUp(t *testing.T) {
 	everyOrder(t, func(r require.TestingT, env core.Env) {
 		locker, token := env.NewLocker(), false
@@ -56,7 +56,8 @@ func TestSignalIsNotLostWithAWaiterThatGivesUp(t *testing.T) {
 	})
 }
 
-// If one task is not woken when its turn comes, all of them stop.
+// bothWorlds runs a test in the simulator and on a real node. Here, if one task is not woken when its turn comes, all
+// tasks stop.
 func TestCondLetsTasksTakeTurns(t *testing.T) {
 	bothWorlds(t, func(r require.TestingT, env core.Env) {
 		locker := env.NewLocker()
@@ -86,7 +87,7 @@ func TestCondLetsTasksTakeTurns(t *testing.T) {
 	})
 }
 
-func TestConditionLocksAgainAlsoWhenItGivesUp(t *testing.T) {
+func TestCancelledCondWaitReacquiresTheLock(t *testing.T) {
 	env := newEnv(t)
 	locker := env.NewLocker()
 	cond := blocking.NewCond(env, locker)
@@ -98,7 +99,7 @@ func TestConditionLocksAgainAlsoWhenItGivesUp(t *testing.T) {
 	locker.Unlock()
 }
 
-func TestWaitGroupFreesAllAtZeroAndMayGoUpAgain(t *testing.T) {
+func TestWaitGroupWakesAllWaitersAtZeroAndIsReusable(t *testing.T) {
 	bothWorlds(t, func(r require.TestingT, env core.Env) {
 		work := blocking.NewWaitGroup(env)
 		require.NoError(r, work.Wait(env.Context()), "zero from the start")

@@ -23,7 +23,7 @@ type program func(r require.TestingT, env core.Env)
 // inAWorld returns a run of the program in a World without stalls, which detects tasks that wait forever.
 func inAWorld(p program) func(r *check.Run) {
 	return func(r *check.Run) {
-		// Data_races_test.go checks for data races.
+		// The tests in data_races_test.go check for data races.
 		w := r.World(sim.Config{Stalls: sim.Quiet(), IgnoreDataRaces: true})
 		w.Workload(w.AddNode("n", nil), "main", func(env core.Env) { p(r, env) })
 		w.Run()

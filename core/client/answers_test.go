@@ -187,7 +187,8 @@ func behavior(t *testing.T, answer gateAnswer, method string, call func(context.
 	return fmt.Sprintf("%-7s %s", [...]string{"-", "once,", "again,"}[min(tries, 2)], end)
 }
 
-// describe names what a user can find in an error.
+// describe returns the name that clientBehavior uses for an error, from what a caller can find with errors.Is and
+// errors.As.
 func describe(err error) string {
 	var (
 		refusal     *rpc.RemoteError

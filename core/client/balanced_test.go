@@ -16,12 +16,13 @@ import (
 	"github.com/windtunnel/windtunnel/transport/transporttest"
 )
 
-// One node stands for a load balancer, which passes only one of its connections to the leader.
+// A single node stands for several gates behind a load balancer: it responds as a standby until it has accepted a given
+// number of connections, and then as the leader. The client must reconnect to find the leader, but not without end.
 func TestTheLeaderIsFoundBehindOneAddress(t *testing.T) {
 	balancer, err := transport.New(transport.Config{Name: "gates"})
 	require.NoError(t, err)
 	defer balancer.Kill()
-	var leader atomic.Uint64
+	var leader atomic.Uint64 // the number of the first connection that reaches the leader
 	list := func(context.Context, core.Address, *protocol.ListRequest) (*protocol.JobList, error) {
 		if balancer.Counters().Accepted < leader.Load() {
 			return nil, rpc.Errorf(rpc.StandBy, "another gate leads")

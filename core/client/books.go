@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Books is the accumulated content of a job's pushes.
+// Books is a client's running account of a job: the accumulated content of its pushes.
 type Books struct {
 	// From is the number of the first push that is included: 1, unless the session started later. Earlier pushes
 	// are not included, and do not count as missing.
@@ -19,13 +19,13 @@ type Books struct {
 	Final  *protocol.JobResult                // the newest revision; nil before the end
 	Result map[string]protocol.WorkflowResult // by workflow, the newest revision
 	Gaps   []protocol.Gap                     // pushes that were dropped before they reached the session
-	Pushes uint64
+	Pushes uint64                             // the number of pushes received
 
-	windows map[int64]protocol.WindowCounts
-	bound   int
-	folded  stats.Counts     // sum of the oldest windows, which were removed to stay within bound
-	through int64            // the newest window that was folded
-	record  *incident.Record // the newest incident record that was pushed
+	windows map[int64]protocol.WindowCounts // by window number, the newest revision
+	bound   int                             // the maximum length of windows
+	folded  stats.Counts                    // sum of the oldest windows, which were removed to stay within bound
+	through int64                           // the newest window that was folded
+	record  *incident.Record                // the newest pushed record of the job's incidents
 }
 
 func newTotals(bound int, from uint64) Books {
@@ -80,7 +80,8 @@ func (b *Books) take(p *protocol.Push) (fresh bool) {
 	return false
 }
 
-// maxGapsKept bounds Books.Gaps: beyond it the two oldest are merged, and then also cover pushes that arrived.
+// maxGapsKept bounds Books.Gaps. Beyond it, the two oldest gaps are merged into one, which then also covers the pushes
+// that arrived between them.
 const maxGapsKept = 1024
 
 func (b *Books) gap(from, to uint64) {
@@ -91,7 +92,7 @@ func (b *Books) gap(from, to uint64) {
 	}
 }
 
-// window replaces a window by a greater revision.
+// window stores the counts of a window, unless it was folded or its stored revision is at least as new.
 func (b *Books) window(w protocol.WindowCounts) {
 	if w.K <= b.through || w.Revision <= b.windows[w.K].Revision {
 		return

@@ -39,6 +39,8 @@ func TestResultsAreReplacedByGreaterRevisions(t *testing.T) {
 	require.Equal(t, uint64(2), b.Status.Version, "a status is as of its push")
 }
 
+// When there are more windows than the bound, the oldest are removed ("folded"), and only the sum of their counts is
+// kept.
 func TestFoldedWindowsStayInTheSum(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := newTotals(rapid.IntRange(2, 8).Draw(t, "bound"), 1)

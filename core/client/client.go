@@ -39,12 +39,12 @@ type Client struct {
 	retries           rpc.RetryPolicy
 	counters          counters
 	rules             *rules
-	subscriptionEnded core.Signal // wakes the leave task when a subscription's task has ended
+	subscriptionEnded core.Signal // wakes Client.leave, the shutdown task, when a subscription's task has ended
 
 	mu                   sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	sessions             []*Session
 	runningSubscriptions int  // number of subscriptions' tasks
-	leaving              bool // no new session may be opened
+	leaving              bool // the client is shutting down, so no new session may be opened
 }
 
 // firstRetry is the maximum wait before the first retry of a call.
@@ -262,8 +262,8 @@ func (c *Client) Change(ctx context.Context, change protocol.Change) (protocol.C
 // the job's pushes, and reconnects when the connection breaks.
 func (c *Client) Follow(job protocol.Submitted) *Session { return c.FollowWith(job, nil) }
 
-// FollowWith is Follow for subscriptions that must miss nothing: it calls begin, which adds them, before the session
-// receives anything. If the session is open already, they get what follows.
+// FollowWith is like Follow, but calls begin to add subscriptions before the session receives anything, so that they
+// miss no push. If the session is already open, the new subscriptions get only the later pushes.
 func (c *Client) FollowWith(job protocol.Submitted, begin func(*Session)) *Session {
 	return c.open(&Session{job: job.Job, gateBoot: job.GateBoot}, begin)
 }
@@ -334,13 +334,15 @@ func (c *Client) subscribeCalled(s *Session) {
 	}
 }
 
+// closed removes a session that has ended.
 func (c *Client) closed(s *Session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sessions = slices.DeleteFunc(c.sessions, func(other *Session) bool { return other == s })
 }
 
-// push receives pushes in the receiving task. It only queues them, so that no callback can delay it.
+// push handles a batch of pushes from the gate. It runs in the task that receives all RPCs, so it only queues the
+// pushes: no callback can delay that task.
 func (c *Client) push(_ core.Address, in *protocol.PushBatch, r rpc.Responder) {
 	c.mu.Lock()
 	s := c.session(in.Job)

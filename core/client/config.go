@@ -19,7 +19,7 @@ type Config struct {
 	CallTimeout time.Duration // for one response of the gate: 10 ms to 1 min
 	SubmitTries int           // maximum attempts of a submission or cancellation: 1 to 1,000
 	RetryMost   time.Duration // maximum wait before a retry: 1 ms to 1 min
-	Silence     time.Duration // time without a push until a session resubscribes: 100 ms to 10 min
+	Silence     time.Duration // time without a push until a session (one followed job) resubscribes: 100 ms to 10 min
 	// GateTimeout is how long a session goes without a response or a push from the gate before it ends with
 	// ErrGateGone: 1 s to 24 h; 0: it never does.
 	GateTimeout time.Duration
@@ -38,7 +38,7 @@ const (
 	minSilence = 100 * time.Millisecond
 )
 
-// DefaultConfig returns the defaults of the control plane.
+// DefaultConfig returns the default configuration. The caller must set Gate.
 func DefaultConfig() Config {
 	return Config{
 		Listen:      "127.0.0.1:0",

@@ -10,9 +10,9 @@ import (
 // counters count what a client refused, gave up or received out of order.
 type counters struct {
 	callsFailed    atomic.Uint64
-	pushesKnown    atomic.Uint64
-	pushesAhead    atomic.Uint64
-	pushesDropped  atomic.Uint64
+	pushesKnown    atomic.Uint64 // pushes that had been received before
+	pushesAhead    atomic.Uint64 // pushes that came before an earlier push had arrived
+	pushesDropped  atomic.Uint64 // times that a subscriber's full queue dropped pushes
 	callbackPanics atomic.Uint64
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// measuredBy returns a push with one window, in which a datacenter's requests took 10 ms each, and the job's status
-// after that window.
+// measuredBy returns a push with the window k, in which a datacenter has made requests of 10 ms each, and the job's
+// status after that window. total is the number of the job's requests so far.
 func measuredBy(number uint64, k int64, datacenter string, requests, total uint64) protocol.Push {
 	part := stats.Part{Datacenter: datacenter, Workflow: "wf", Streams: 1, Entries: 1}
 	for range requests {
@@ -82,7 +82,7 @@ func TestTimeInWhichTheClientWasSuspendedDoesNotCount(t *testing.T) {
 func TestAGateThatIsBusyIsNotGone(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
-			s.full = true
+			s.full = true // the gate refuses calls as busy
 			s.sleep(5 * time.Minute)
 			s.full = false
 			s.sleep(10 * time.Second)

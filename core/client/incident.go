@@ -17,7 +17,7 @@ import (
 func (c *Client) StatusWithIncident(ctx context.Context, job string) (protocol.JobStatus, error) {
 	request := &protocol.StatusRequest{Job: job, Incident: true, Interim: measured.WantsInterim(ctx)}
 	status, err := call[protocol.JobStatus](ctx, c, protocol.MethodStatus, request)
-	if err == nil && status.StandsBy != "" { // the status has only interim totals
+	if err == nil && status.StandsBy != "" { // a standby has responded, with nothing but interim totals
 		err = rpc.Errorf(rpc.StandBy, "%s", status.StandsBy)
 	}
 	if err != nil {
@@ -26,8 +26,8 @@ func (c *Client) StatusWithIncident(ctx context.Context, job string) (protocol.J
 	return status, nil
 }
 
-// recordSoFar returns the incident record that was pushed last, or nil. It adds the totals so far, and the loss of the
-// gate, which no gate can record. Called under the lock.
+// recordSoFar returns the incident record that was pushed last, or nil. It adds the totals so far. If the session has
+// lost its gate, it also adds that event, which no gate can record. The caller must hold s.mu.
 func (s *Session) recordSoFar() *incident.Record {
 	if s.totals.record == nil {
 		return nil

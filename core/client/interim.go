@@ -8,8 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// interim adds up the windows of a job by datacenter and workflow, for ResultSoFar. Recent windows are kept
-// individually, because a later revision may still replace them. Earlier windows are summed.
+// interim adds up the windows of a job by datacenter and workflow, for ResultSoFar. A window has one part for each
+// datacenter and workflow. Recent windows are kept individually, because the gate may still replace them by a revision
+// with late data. Earlier windows are summed.
 type interim struct {
 	recent []stats.Window // the newest revision of each recent window, ascending
 	parts  int            // number of parts in recent

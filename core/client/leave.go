@@ -46,7 +46,8 @@ func waitsFor(running int) string {
 	return fmt.Sprintf("%d subscriptions' callbacks", running)
 }
 
-// addRunningSubscriptions adds more to the number of subscriptions' tasks.
+// addRunningSubscriptions adds more, which may be negative, to the number of running tasks that call the callbacks of
+// subscriptions.
 func (c *Client) addRunningSubscriptions(more int) {
 	c.mu.Lock()
 	c.runningSubscriptions += more

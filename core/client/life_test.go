@@ -17,6 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// In these tests, play runs its first function as a fake gate, and its second as the user of the client s.at. s.lost is
+// the number of cancellations that get no response, and s.after has the push number after which each subscription
+// began.
 func TestACancellationIsRepeatedUntilTheGateResponds(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(*stage) {}, func(s *stage, env core.Env) {
@@ -134,8 +137,9 @@ func TestAnAttachedSessionLearnsTheBootIDOfItsGate(t *testing.T) {
 	})
 }
 
-// stopDuringCallback stops a client while one push is in a callback of the given duration and two more wait. It returns
-// how many pushes the callback completed, and the error of the session's Wait.
+// stopDuringCallback stops a client, whose Config.StopWithin is within, while one push is in a callback that lasts for
+// takes, and two more pushes wait. It returns how many pushes the callback completed, and the error of the session's
+// Wait.
 func stopDuringCallback(r *check.Run, within, takes time.Duration) (handed int, waited error) {
 	w := r.World(sim.Config{})
 	g := w.AddNode("g", func(core.Env) {})

@@ -21,7 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// playExact runs the scripts once, in a World in which no task is delayed. The client takes the given rare branches.
+// playExact runs two scripts once, in a World in which no task is delayed: gate acts as a fake gate, and user calls the
+// client, which is s.at. The client takes the given rare branches.
 func playExact(t *testing.T, gate func(s *stage), user func(s *stage, env core.Env), rare ...string) {
 	t.Helper()
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
@@ -84,6 +85,7 @@ func TestEachPartOfAPushReachesItsCallback(t *testing.T) {
 }
 
 func TestHowOftenASessionSubscribes(t *testing.T) {
+	// in returns how many subscriptions the gate receives within d.
 	in := func(s *stage, d time.Duration) int {
 		before := len(s.after)
 		s.sleep(d)
@@ -194,6 +196,7 @@ func TestEveryCallFindsTheGateThatResponds(t *testing.T) {
 	})
 }
 
+// A kept file is the file of results that a gate keeps for a finished job.
 func TestAKeptFileIsReadInParts(t *testing.T) {
 	playExact(t, idle, func(s *stage, env core.Env) {
 		got, err := s.at.KeptFile(env.Context(), "j")
@@ -272,7 +275,7 @@ func TestResultSoFarHasRequestsEndedWorkflowsAndWhatIsLacking(t *testing.T) {
 	require.EqualValues(t, 1, s.Books().Pushes)
 }
 
-func TestARevisionWithMorePartsCountsTowardsTheBoundOfRecentWindows(t *testing.T) {
+func TestAWindowThatGrowsByARevisionEvictsEarlierRecentWindows(t *testing.T) {
 	var m interim
 	m.take([]stats.Window{windowOf(1, 1), windowOf(2, 1)})
 	m.take([]stats.Window{{K: 2, Revision: 2, Parts: make([]stats.Part, maxRecentParts)}})
@@ -284,8 +287,8 @@ func TestARevisionWithMorePartsCountsTowardsTheBoundOfRecentWindows(t *testing.T
 func TestEachEndOfASessionIsNoted(t *testing.T) {
 	for name, c := range map[string]struct {
 		happen func(s *stage)
-		want   []int // How often GateGone, Unfollowed and NotFinished are noted.
-		after  time.Duration
+		want   []int         // How often GateGone, Unfollowed and NotFinished are noted.
+		after  time.Duration // the expected silence of the gate when the session ends
 	}{
 		"the gate is gone": {func(s *stage) {
 			s.world.Partition([]string{"g"}, []string{"c"})
@@ -327,6 +330,8 @@ func TestTheDigestOfAPushIsFNV1a(t *testing.T) {
 	require.Equal(t, hash.Sum64(), digest(&push))
 }
 
+// A session's books are the accumulated content of its pushes. A copy that was returned must not change with later
+// pushes.
 func TestReturnedBooksKeepTheirGapsAndResults(t *testing.T) {
 	books := newTotals(64, 1)
 	for n := range uint64(maxGapsKept + 1) {

@@ -23,7 +23,7 @@ type looped struct {
 
 func (e looped) Listen(string, string) (core.Endpoint, error) { return e.endpoint, nil }
 
-// newLoopedSession returns the session of a client that is its own gate.
+// newLoopedSession returns the session of a client whose calls loop back to its own node, which also acts as the gate.
 func newLoopedSession(t *testing.T) *Session {
 	node, err := transport.New(transport.Config{Name: "a"})
 	require.NoError(t, err)

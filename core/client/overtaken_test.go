@@ -12,8 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// A late subscribe call of a closed session must not be the last one that the gate sees. Otherwise the gate would send
-// the new session nothing before push 8, until that session subscribes again after a silence.
+// A session that has seen the pushes up to 7 subscribes at a gate that does not respond, and is closed. A new session
+// subscribes from the beginning. A late subscribe call of the closed session must not be the last one that the gate
+// sees. Otherwise the gate would send the new session nothing before push 8, until that session subscribes again after
+// a silence.
 func TestTheOpenSessionSubscribesLast(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
 		(&stage{last: 7}).play(r, sim.Config{Stalls: sim.Quiet()}, idle, func(s *stage, env core.Env) {
@@ -26,7 +28,7 @@ func TestTheOpenSessionSubscribesLast(t *testing.T) {
 			c.gates.Called(silent.Addr(), core.ErrElapsed) // another call has found the second gate
 			c.Attach("j", 0)
 			pause(env, c.config.CallTimeout-time.Second/2)
-			require.Equal(r, []uint64{0, 7, 0}, s.after)
+			require.Equal(r, []uint64{0, 7, 0}, s.after) // the push after which each subscription begins
 		})
 	})
 }

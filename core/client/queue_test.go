@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// windowOf returns a window whose counts are different for each k and revision.
+// windowOf returns the window with the index k, whose counts are different for each k and revision.
 func windowOf(k int64, revision uint32) stats.Window {
 	return stats.Window{K: k, Revision: revision, Parts: []stats.Part{
 		{Datacenter: "dc", Workflow: "wf", Tally: stats.Tally{Counts: stats.Counts{OK: uint64(k)*100 +
@@ -18,6 +18,7 @@ func windowOf(k int64, revision uint32) stats.Window {
 	}}
 }
 
+// A full queue drops its oldest pushes of windows. A protocol.Gap takes their place, and has their numbers and counts.
 func TestOverTheBoundTheOldestWindowsBecomeAGap(t *testing.T) {
 	q := queue{bound: 2}
 	require.Zero(t, q.put(protocol.Push{Number: 1, Status: &protocol.JobStatus{}}))
@@ -42,7 +43,7 @@ func TestOverTheBoundTheOldestWindowsBecomeAGap(t *testing.T) {
 	require.False(t, ok || closed)
 }
 
-func TestAClosedQueueTakesNothingAndIsEmptied(t *testing.T) {
+func TestAClosedQueueRefusesNewPushesButDeliversQueuedPushes(t *testing.T) {
 	q := queue{bound: 2}
 	q.put(protocol.Push{Number: 1})
 	q.closed = true
@@ -60,8 +61,9 @@ func TestAClosedQueueTakesNothingAndIsEmptied(t *testing.T) {
 func TestAQueueIsBoundedAndDropsOnlyWindows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q := queue{bound: rapid.IntRange(2, 4).Draw(t, "bound")}
-		var words, received []uint64 // numbers of the pushes without windows that were put, and that were taken
+		var windowless, received []uint64 // numbers of the pushes without windows that were put, and that were taken
 		number, seen, gaps := uint64(0), uint64(0), 0
+		// all and mine have the newest OK count of each window: as it was put, and as it was taken.
 		all, mine := map[int64]uint64{}, map[int64]uint64{}
 		take := func() {
 			p, ok, _ := q.next()
@@ -95,11 +97,11 @@ func TestAQueueIsBoundedAndDropsOnlyWindows(t *testing.T) {
 				q.put(protocol.Push{Number: number, Windows: []stats.Window{w}})
 			case "status":
 				number++
-				words = append(words, number)
+				windowless = append(windowless, number)
 				q.put(protocol.Push{Number: number, Status: &protocol.JobStatus{}})
 			case "final":
 				number++
-				words = append(words, number)
+				windowless = append(windowless, number)
 				q.put(protocol.Push{Number: number, Final: &protocol.JobResult{}})
 			case "take":
 				take()
@@ -117,7 +119,7 @@ func TestAQueueIsBoundedAndDropsOnlyWindows(t *testing.T) {
 			take()
 		}
 		require.Equal(t, number, seen)
-		require.Equal(t, words, received)
+		require.Equal(t, windowless, received)
 		if gaps <= maxGaps { // merged gaps keep only their numbers
 			require.Equal(t, all, mine)
 		}

@@ -24,6 +24,7 @@ func newRules(c *Client) *rules {
 	return r
 }
 
+// calling is called before the client sends a request. It checks that the request goes to the current gate.
 func (r *rules) calling(c duty.Call) {
 	if gate := r.c.gates.Current(); c.To != gate && !followsTransfer(c.Request) {
 		r.Fail("each retry goes to the present gate", "%T goes to %v, expected %v", c.Request, c.To, gate)
@@ -41,8 +42,9 @@ func followsTransfer(request wire.Message) bool {
 	return is && len(wire.Marshal(&in.Spec)) > maxInline
 }
 
-// returned is called when a call ends. If a subscribe call has moved the gate's position past pushes that the job's
-// session lacks, it adds the obligation to subscribe again.
+// returned is called when a call ends. A Subscribe request tells the gate after which push to continue. If that push is
+// later than the last push that the job's session has received, the session would miss some pushes, so returned adds
+// the obligation to subscribe again.
 func (r *rules) returned(c duty.Call) {
 	in, is := c.Request.(*protocol.Subscribe)
 	if !is {
@@ -58,6 +60,8 @@ func (r *rules) returned(c duty.Call) {
 	}
 }
 
+// responding is called when the client replies to a request. It checks that no push is acknowledged before it was
+// received.
 func (r *rules) responding(request, reply wire.Message, _ error) {
 	if taken, is := reply.(*protocol.PushTaken); is {
 		const name = "a client acknowledges only the pushes that it has taken"
@@ -94,6 +98,7 @@ func (r *rules) subscribed(sub *Subscription) {
 		return
 	}
 	own, q := core.NewRules(r.c.ctx, r.c.env, sub.signal), &sub.queue
+	// lives reports whether the subscription's task is still running or waiting, and has not ended.
 	lives := func() bool { return own.WakesBy(core.Instant(core.Forever)) }
 	own.Owe(core.Obligation{
 		Name: "a subscription passes every push to its callbacks, and ends when it is closed", Subject: sub.name,

@@ -21,22 +21,22 @@ import (
 type Session struct {
 	client   *Client
 	job      string
-	gateBoot uint64      // 0 until the gate has responded; owned by the task that runs subscribeLoop
+	gateBoot uint64      // the gate's boot id, or 0 until it has responded; owned by subscribeLoop
 	signal   core.Signal // wakes the task that runs subscribeLoop
 	ended    *core.Latch // opens when the first result arrives, or when no result can arrive any more
 
-	mu          sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
-	last        uint64     // number of the last push that was taken
-	lastMessage core.Instant
+	mu          sync.Mutex   //simvet:allow leaf lock: nothing waits or yields under it
+	last        uint64       // number of the last push that was taken
+	lastMessage core.Instant // when the gate last responded or pushed something
 	statusAt    core.Instant // when the newest status arrived
 	failedAt    core.Instant // when a call last got no response
 	totals      Books
-	interim     interim
-	err         error // why there will be no result
-	refusal     error // why the gate refused the last call
+	interim     interim // the sums of the windows, for ResultSoFar
+	err         error   // why there will be no result
+	refusal     error   // why the gate refused the last call
 	closed      bool
-	// Overtaken means that a late call of an earlier, closed session of the job may have moved the gate's position in
-	// the pushes since this session last subscribed.
+	// overtaken means that the session must subscribe again. A late call of an earlier, closed session of the job may
+	// have changed the push number from which the gate sends.
 	overtaken     bool
 	subscriptions []*Subscription
 }
@@ -107,7 +107,8 @@ func (s *Session) Close() {
 }
 
 // take accepts pushes in the order of their numbers, each once, and returns the number of the last accepted push. It
-// stops at a push if earlier pushes are missing and no gap announces that. The gate then sends that push again.
+// stops at a push if earlier pushes are missing, unless the push announces them as a gap, a range that the gate has
+// dropped. The gate then sends that push again.
 func (s *Session) take(pushes []protocol.Push) (through uint64) {
 	s.mu.Lock()
 	s.lastMessage = s.client.env.Now()
@@ -230,8 +231,8 @@ type unanswered time.Duration
 
 func (u *unanswered) reset() { *u = 0 }
 
-// add adds a wait of length took, or planned if that is less. It reports whether limit is reached; a limit of 0
-// never is.
+// add adds a wait of length took, or planned if that is less. It reports whether the sum has reached limit. A limit of
+// 0 means no limit.
 func (u *unanswered) add(took, planned, limit time.Duration) (reached bool) {
 	*u += unanswered(min(took, planned))
 	return limit > 0 && time.Duration(*u) >= limit
@@ -243,9 +244,10 @@ func isAnswer(err error) bool {
 	return errors.As(err, &answer) && answer.Code != rpc.StandBy
 }
 
-// confirmed checks which gate has responded. A session of a job that was submitted elsewhere learns its gate's boot id
-// from the first response. It fails if the gate's last push number is less than after, because the session would ignore
-// the pushes up to that number as duplicates.
+// confirmed checks that the response to a subscription comes from the gate that has the job. If another client has
+// submitted the job, the session learns the gate's boot id from the first response. That first response is an error if
+// the gate's last push number is less than after, because the session would ignore the pushes up to after as
+// duplicates.
 func (s *Session) confirmed(answer protocol.Subscribed, after uint64) error {
 	s.mu.Lock()
 	s.lastMessage = s.client.env.Now()
@@ -371,8 +373,9 @@ func call[Resp any, P interface {
 const maxRedials = 16
 
 // seekLeader takes the result of a call, and repeats the call while it reaches standbys that may share the leader's
-// address. Subscribe calls are left to their own retries, which back off: during a failover all followers subscribe at
-// once. The caller makes the first call itself, because failure files name faults by their call sites.
+// address behind a load balancer. Subscribe calls are left to their own retries, which back off, because during a
+// failover all sessions subscribe at once. The caller makes the first call itself: failure files identify faults by
+// their call sites, so moving that call here would break their replay.
 func seekLeader[Resp any, P interface {
 	*Resp
 	wire.Message

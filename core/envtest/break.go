@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// breakChecks returns the checks of what an Env promises when a connection breaks or stalls, or a peer crashes.
 func breakChecks() []check {
 	return []check{
 		{name: "BrokenConnectionLosesATail", needs: []Ability{CanCut}, script: lostTail},
@@ -15,12 +16,13 @@ func breakChecks() []check {
 	}
 }
 
-// tailClasses lists the classes that lostTail sends, in turn.
+// tailClasses lists the priority classes in which lostTail sends its messages, in turn.
 var tailClasses = [...]core.Class{core.Critical, core.Low}
 
-// lostTail cuts the connection several times while numbered messages are sent. Messages must arrive in order and
-// never twice. A number that was refused definitely, and is sent again, must arrive once. Each cut, and each
-// indefinite error, may cause at most one gap in the numbers of a class.
+// lostTail checks that a broken connection loses only its tail, the last messages that were sent on it. It cuts the
+// connection several times while numbered messages are sent. Messages must arrive in order and never twice. After a
+// definite error, which says that the message was not sent, the number is sent again, and must arrive once. Each cut,
+// and each indefinite error, may cause at most one gap in the numbers of a class.
 func lostTail(k *kit) []Node {
 	const each, cuts = 400, 4
 	complete := new(sharedLatch)
@@ -48,7 +50,8 @@ func lostTail(k *kit) []Node {
 		})
 }
 
-// sendOnce sends until the message may have arrived: it repeats a send only after a definite error.
+// sendOnce sends until the message may have arrived: it repeats a send only after a definite error. It returns 1 if the
+// last send had an indefinite error, and otherwise 0.
 func (k *kit) sendOnce(env core.Env, e core.Endpoint, to core.Address, m core.Message) (indefinite int) {
 	k.Helper()
 	for range 100_000 { // a message on a slow link may take a minute, and later messages wait behind it

@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// clockChecks returns the checks of an Env's clocks and of Sleep. "Steady time" is the monotonic time of Env.Now.
 func clockChecks() []check {
 	return []check{
 		{name: "SteadyTimeNeverFalls", script: monotonicTimeNeverDecreases},

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// contextChecks returns the checks of how a core.Env must handle contexts. Each script returns the nodes that its check
+// runs.
 func contextChecks() []check {
 	return []check{
 		{name: "CancelReachesChildrenAtOnce", script: cancelReachesChildren},
@@ -106,6 +108,7 @@ func firstEndCounts(k *kit) []Node {
 
 var errForeign = errors.New("foreign cause")
 
+// foreignContextKeepsItsCause uses a foreign context: a context that package context has made, and not the Env.
 func foreignContextKeepsItsCause(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		ctx, cancel := context.WithCancelCause(background()) //simvet:allow a foreign context is tested

@@ -42,6 +42,7 @@ func CheckDisk(disk core.Disk) error {
 	return nil
 }
 
+// diskChecks has a method for each check in the table of CheckDisk.
 type diskChecks struct{ disk core.Disk }
 
 // create creates a file with this content, syncs and closes it.

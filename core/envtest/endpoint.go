@@ -7,16 +7,17 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// endpointChecks returns the checks that every implementation of core.Env must pass for its endpoints.
 func endpointChecks() []check {
 	return []check{
 		{name: "AddressInUseIsReported", script: addressInUse},
 		{name: "UnknownNetworkIsRefused", script: unknownNetwork},
 		{name: "CloseUnblocksRecv", script: closeUnblocks},
-		{name: "ClosedEndpointRefuses", script: closedRefuses},
+		{name: "ClosedEndpointRefuses", script: closedEndpointRefusesCalls},
 		{name: "RecvEndsWithItsContext", script: recvEndsWithContext},
 		{name: "MessageWinsOverEndedContext", script: queuedMessageBeatsEndedContext},
 		{name: "NobodyThereIsADefiniteError", script: sendWithoutListenerFails},
-		{name: "EndedContextSendsNothing", script: endedContextSends},
+		{name: "EndedContextSendsNothing", script: endedContextSendsNothing},
 		{name: "SendThatWaitsEndsWithItsContext", needs: []Ability{CanStall}, script: sendEndsWithContext},
 	}
 }
@@ -55,7 +56,7 @@ func closeUnblocks(k *kit) []Node {
 	})
 }
 
-func closedRefuses(k *kit) []Node {
+func closedEndpointRefusesCalls(k *kit) []Node {
 	return k.twoNodes(
 		func(env core.Env, e core.Endpoint, b core.Address) {
 			k.mustBe(e.Send(background(), b, core.Message{Class: core.High}), nil, "send")
@@ -138,7 +139,7 @@ func sendWithoutListenerFails(k *kit) []Node {
 	})
 }
 
-func endedContextSends(k *kit) []Node {
+func endedContextSendsNothing(k *kit) []Node {
 	return k.twoNodes(
 		func(env core.Env, e core.Endpoint, b core.Address) {
 			ctx, cancel := env.WithCancel(background())

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// kit has the helpers that scripts use.
+// kit has the helpers that scripts use. A script returns the nodes of one check, each with a body, the function that
+// the node runs.
 type kit struct {
 	Reporter
 	Control
@@ -42,7 +43,8 @@ func (k *kit) listen(env core.Env) core.Endpoint {
 	return endpoint
 }
 
-// mustRefuse ends the run unless err is a definite SendError with this cause.
+// mustRefuse ends the run unless err is a SendError with this cause, and is definite: the message was certainly not
+// delivered.
 func (k *kit) mustRefuse(err, cause error, what string) {
 	k.Helper()
 	k.mustBe(err, cause, what)

@@ -66,11 +66,14 @@ func CheckShared(open func() (ledger.Shared, error), sleep func(time.Duration)) 
 	return errors.Join(err, errors.New("a lease that is not renewed does not end"))
 }
 
+// ledgerChecks has a method for each check of CheckLedger. The checks run in order, and each finds the records that the
+// previous check has left.
 type ledgerChecks struct {
 	open func() (ledger.Ledger, error)
 	ctx  context.Context
 }
 
+// claim reopens the ledger and becomes its owner. It returns the owner's fencing token.
 func (c *ledgerChecks) claim() (ledger.Ledger, uint64, error) {
 	l, err := c.open()
 	if err != nil {

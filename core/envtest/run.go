@@ -6,14 +6,15 @@ import (
 	"testing"
 )
 
-// check is one clause of the contract.
+// check tests one clause of the contract that every implementation of core.Env must keep.
 type check struct {
-	name   string // the claim that the check verifies
-	needs  []Ability
-	script func(k *kit) []Node
+	name   string              // the claim that the check verifies
+	needs  []Ability           // the operations on nodes that the World must support
+	script func(k *kit) []Node // returns the nodes that run the check
 }
 
-// Run runs every check in a world, each as a subtest.
+// Run runs every check of the core.Env contract in a World, each as a subtest. It leaves out the checks that need an
+// ability which the World lacks.
 func Run(t *testing.T, world World) {
 	cannot := world.Cannot()
 	for ability, why := range cannot { //simvet:allow order: only reports

@@ -6,6 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// senderChecks returns the checks of core.Message.Sender: the address by which a reply reaches the sender of a message,
+// even if another node has the same name.
 func senderChecks() []check {
 	return []check{
 		{name: "AnswerToSenderReachesTheRequester", needs: []Ability{CanShareName}, script: answerToSender},
@@ -15,9 +17,9 @@ func senderChecks() []check {
 	}
 }
 
-// sameName returns a script with two nodes of the name "twin", and a server. The bodies begin after the server has
-// responded to the first twin and then to the second twin. The server's body receives the sender addresses of their
-// first messages.
+// sameName returns a script with a server and two nodes of the name "twin", which connect one after the other. The
+// parameters are the bodies of the server, the first twin and the second twin. They begin after the server has
+// responded to both twins. The server's body receives the sender addresses of their first messages.
 func (k *kit) sameName(
 	server func(env core.Env, e core.Endpoint, earlier, newer core.Address),
 	earlier, newer func(env core.Env, e core.Endpoint, server core.Address),
@@ -71,7 +73,8 @@ func (k *kit) expect(want string) func(core.Env, core.Endpoint, core.Address) {
 	return func(_ core.Env, e core.Endpoint, _ core.Address) { k.receive(e, want) }
 }
 
-// answerToSender lets both nodes send requests at the same time, each with its own text.
+// answerToSender checks that each reply reaches the twin that has asked. Both twins send requests at the same time,
+// each with its own text.
 func answerToSender(k *kit) []Node {
 	const rounds = 50
 	send := func(question string) func(core.Env, core.Endpoint, core.Address) {
@@ -94,6 +97,7 @@ func answerToSender(k *kit) []Node {
 		send("from the earlier"), send("from the newer"))
 }
 
+// nameLeadsToNewest checks that a message to the shared name reaches the twin that has connected last.
 func nameLeadsToNewest(k *kit) []Node {
 	return k.sameName(
 		func(_ core.Env, e core.Endpoint, earlier, newer core.Address) {

@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// signalChecks returns the checks that every implementation of core.Env must pass for its signals.
 func signalChecks() []check {
 	return []check{
 		{name: "SignalRemembersOneNotification", script: remembersOneNotification},

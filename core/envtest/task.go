@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// taskChecks returns the checks of tasks, locks and randomness that every implementation of core.Env must pass.
 func taskChecks() []check {
 	return []check{
 		{name: "LockExcludes", script: lockExcludes},
@@ -153,7 +154,7 @@ func tasksStartTasks(k *kit) []Node {
 // watchedTasks counts how the tasks of a node end when the node is crashed or stopped.
 type watchedTasks struct {
 	started, ended, continued atomic.Int64
-	all                       int64
+	all                       int64       // the number of tasks that are watched
 	ready                     sharedLatch // opens when all tasks have started
 }
 
@@ -214,6 +215,8 @@ func tasksDie(k *kit) []Node {
 	}
 }
 
+// crashedTasksHaveNoEffect checks that a crashed task runs its deferred calls, but that no call of the Env returns to
+// them.
 func crashedTasksHaveNoEffect(k *kit) []Node {
 	var w watchedTasks
 	var unwound, visible atomic.Int64

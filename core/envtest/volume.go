@@ -6,6 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// volumeChecks returns the contract checks in which two nodes exchange many messages.
 func volumeChecks() []check {
 	return []check{
 		{name: "FarMoreThanAnyQueueArrivesBothWays", script: volume},
@@ -20,11 +21,11 @@ type party struct {
 	env      core.Env
 	endpoint core.Endpoint
 	peer     core.Address
-	each     int // number of messages to send in each class
-	pause    int // the receiver sleeps briefly after this many messages
-	next     [core.ClassCount]int
-	gaps     int
-	answered core.Signal
+	each     int                  // number of messages to send in each class
+	pause    int                  // the receiver sleeps briefly after this many messages
+	next     [core.ClassCount]int // by class: the number of the message that is expected next
+	gaps     int                  // how often a number was skipped
+	answered core.Signal          // notified when the peer confirms that it has received the end messages
 }
 
 // exchange returns a script with two parties. The function before is called before each message is sent. The function
@@ -54,7 +55,8 @@ func (k *kit) exchange(each int, before func(p *party, n int), after func(p *par
 	return nodes
 }
 
-// send sends all messages, and then the end message of each class until it gets a response.
+// send sends all messages, and then repeats the end message of each class, which has the number p.each, until it gets a
+// response.
 func (p *party) send(before func(n int)) {
 	for n := range p.each {
 		before(n)

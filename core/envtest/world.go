@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// World runs scripts.
+// World is an implementation of core.Env under test, simulated or real. It runs the scripts of this package's checks,
+// which test the contract of core.Env.
 type World interface {
 	// Cannot returns what this world is unable to do, with the reasons.
 	Cannot() map[Ability]string

@@ -1,7 +1,7 @@
-// Package fact defines the facts that nodes note: typed events, noted by the node that causes them, in the step in
+// Package fact defines the facts: typed events, recorded with Env.Note by the node that causes them, in the step in
 // which they happen.
 //
-// Invariants check a run by its facts and by what the engine observes, never by queries to a node: a node that
+// Invariants check a run by its facts and by what the simulator observes, never by queries to a node: a node that
 // gives its clients wrong responses would give them to the checker, too. A fact is a plain value; its text
 // (core.Event) is one line of a trace. In production a fact is at most a debug log line.
 //

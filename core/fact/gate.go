@@ -12,7 +12,7 @@ import (
 // Accepted: the gate accepted a submission under an idempotency key, or recognised a repeated submission.
 type Accepted struct {
 	Key, Job string
-	Known    bool
+	Known    bool // The key already had a job: this is a repeated submission.
 }
 
 // AppendText implements core.Event.
@@ -37,7 +37,7 @@ type Planned struct {
 	Job        string
 	Arrivals   uint64
 	Deadline   time.Duration // from the start of its load
-	ResultWait time.Duration
+	ResultWait time.Duration // how long to wait for the other datacenters after the first result
 	QueueWait  time.Duration // maximum wait in the queue
 	Window     time.Duration // the size of its windows
 }
@@ -123,7 +123,7 @@ type Opened struct {
 	Stream      stats.Stream
 	Worker      string
 	Incarnation uint64
-	From        time.Duration // how much of its plan had elapsed
+	From        time.Duration // how much of the worker's plan had elapsed when the stream began
 }
 
 // AppendText implements core.Event.
@@ -147,11 +147,11 @@ func (f StreamClosed) AppendText(b []byte) []byte {
 // Applied: the gate counted an entry, exactly once.
 type Applied struct {
 	Stream     stats.Stream
-	N          uint64
+	N          uint64 // the entry's number in its stream
 	Window     int64
 	Delta      stats.Counts
 	Cumulative stats.Counts
-	Late       bool // its window had closed before: it causes a revision
+	Late       bool // its window had closed before, so the window gets a new revision
 	Unwindowed bool // counted only in the totals
 	Final      bool
 	Lateness   time.Duration // time after its window's end, if the window had closed
@@ -219,7 +219,7 @@ func (f WindowsEvicted) AppendText(b []byte) []byte {
 	return line(b).s("evicted ").u(f.Count).s(" windows of ", f.Job, " through ").i(f.Through)
 }
 
-// WindowTaken: a window was taken at one revision, to be pushed.
+// WindowTaken: the gate read one revision of a window's statistics, to push it.
 type WindowTaken struct {
 	Job      string
 	Window   int64
@@ -234,12 +234,13 @@ func (f WindowTaken) AppendText(b []byte) []byte {
 		f.Taker)
 }
 
-// ResultIn: a datacenter's result arrived, and how it was judged.
+// ResultIn: a datacenter's result arrived. Verdict says how the gate judged it.
 type ResultIn struct {
 	Job, Workflow, Datacenter string
-	Token, Incarnation, Count uint64 // the result number is (incarnation, count)
-	Send, Digest              uint64
-	// "new", "duplicate", "changed", "network", "superseded", "conflict", "stale token"
+	Token, Incarnation, Count uint64 // the sender's fencing token; the result number is (Incarnation, Count)
+	Send, Digest              uint64 // the number of the attempt to send the result, and a hash of its content
+	// "new", "duplicate" (resent), "network" (duplicated in transit), "changed", "superseded", "conflict" or "stale
+	// token"
 	Verdict string
 }
 
@@ -272,14 +273,14 @@ type Ended struct {
 	Revision   uint64
 	Totals     stats.Counts
 	Unwindowed stats.Counts
-	Refused    uint64 // refused requests, by the accounting
+	Refused    uint64 // requests that were sent, but whose entries the gate has refused
 	LostAtMost uint64 // the upper bound of requests whose outcome is unknown
-	Uncounted  bool   // LostAtMost is no bound: a worker with users was lost
+	Uncounted  bool   // LostAtMost is no bound: a lost worker ran a fixed number of users, not a fixed rate
 	Missing    uint64 // planned, and not accounted for yet
 	Late       uint64 // entries that came after their window had closed
 	Duplicates uint64 // results suppressed as identical
 	Conflicts  uint64 // results that contradicted an earlier result
-	Balanced   bool
+	Balanced   bool   // Every planned request is accounted for.
 }
 
 // AppendText implements core.Event.

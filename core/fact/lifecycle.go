@@ -26,7 +26,7 @@ type EndReached struct{ Job string }
 // AppendText implements core.Event.
 func (f EndReached) AppendText(b []byte) []byte { return line(b).s("job ", f.Job, " is over") }
 
-// Followed: a client opened a session for a job, which takes the pushes after number After.
+// Followed: a client opened a session for a job. The session accepts the pushes with numbers above After.
 type Followed struct {
 	Job   string
 	After uint64
@@ -37,16 +37,16 @@ func (f Followed) AppendText(b []byte) []byte {
 	return line(b).s("follows ", f.Job, " after ").u(f.After)
 }
 
-// Unfollowed: a client closed a session, or no longer subscribes for it.
+// Unfollowed: a client closed a session, or stopped renewing the session's subscription at the gate.
 type Unfollowed struct {
 	Job  string
-	Open bool // the session is not closed, and takes the pushes that still arrive
+	Open bool // the session is not closed, and accepts the pushes that still arrive
 }
 
 // AppendText implements core.Event.
 func (f Unfollowed) AppendText(b []byte) []byte { return line(b).s("no longer follows ", f.Job) }
 
-// Subscribed: a client's subscription receives every push that the session takes from now on.
+// Subscribed: a client's subscription receives every push that the session accepts from now on.
 type Subscribed struct{ Job, Subscription string }
 
 // AppendText implements core.Event.

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// line appends words and values to a fact's text without allocating.
+// line appends words and values to a fact's text without allocating. Its methods have short names because calls are
+// chained: s appends strings, u an unsigned integer, and i a signed integer.
 type line []byte
 
 func (l line) s(words ...string) line {

@@ -23,7 +23,7 @@ func (f Assigned) AppendText(b []byte) []byte {
 // that worker.
 type Allocated struct {
 	Worker      string
-	Incarnation uint64
+	Incarnation uint64 // tells the processes of one worker apart
 	Job         string
 	Workflow    string
 	Shard       uint32
@@ -110,7 +110,7 @@ type LoadEnded struct {
 	Stream     stats.Stream
 	State      protocol.EndState
 	Cumulative stats.Counts
-	Rest       bool // not final: a successor may run the remainder of the plan
+	Rest       bool // the attempt has ended early, and a successor may run the rest of its plan
 }
 
 // AppendText implements core.Event.
@@ -145,15 +145,15 @@ func (f Heartbeat) AppendText(b []byte) []byte {
 }
 
 // PushIn: a push reached a client's session. The push is new, is a duplicate, or follows missing pushes that no gap
-// announces.
+// announces. A gap is a push that stands in for a range of dropped pushes.
 type PushIn struct {
 	Job     string
 	Number  uint64
 	From    uint64 // the first push number that it covers; its own number, unless it announces a gap
-	Gap     bool
-	Digest  uint64
-	Known   bool
-	Skipped bool // pushes before it are missing: the gate has to send it again
+	Gap     bool   // the push announces a gap
+	Digest  uint64 // a hash of its content
+	Known   bool   // it is a duplicate
+	Skipped bool   // pushes before it are missing: the gate has to send it again
 }
 
 // AppendText implements core.Event.
@@ -186,7 +186,7 @@ func (f CallbackEnded) AppendText(b []byte) []byte {
 	return line(b).s("callback of ", f.Subscription, " returned").textIf(f.Panicked, " by panic")
 }
 
-// PushesDropped: a subscription's queue overflowed, and a gap replaced the oldest push with windows.
+// PushesDropped: a subscription's queue overflowed, so its oldest push that carries windows was replaced by a gap.
 type PushesDropped struct {
 	Job          string
 	Subscription string

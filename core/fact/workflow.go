@@ -78,7 +78,8 @@ func (f DependsOn) AppendText(b []byte) []byte {
 	return line(b).s("workflow ", f.Job, "/", f.Workflow, " waits for ", f.On)
 }
 
-// ContextMade: a workflow that completed has provided values to the workflows that depend on it.
+// ContextMade: a workflow that completed has provided values to the workflows that depend on it. The values of a job
+// are its context, which gets a new version.
 type ContextMade struct {
 	Job, Workflow string
 	Version       uint64
@@ -100,7 +101,7 @@ type StartQueued struct {
 	Priority      uint32
 	Order         uint64
 	Owner         string // the owner of the job; empty without certificates
-	Place         uint32
+	Place         uint32 // its position in the queue
 	Why           string
 	Datacenters   []string // where it is to run; not changed afterwards
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// submit accepts a submission, or recognises it by its key. The key, the job and its first status are stored in one
-// step, before the response is sent.
+// submit accepts a job that a client submits, or recognises a repeated submission by its idempotency key. The key, the
+// job and its first status are stored in one step, before the response is sent.
 func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
 	spec, err := t.config.complete(in.Spec)
 	err = cmp.Or(err, job.CheckName("key", in.Key), checkUnattended(in.CancelUnattended))
@@ -59,8 +59,8 @@ func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
 	t.drive(d)
 }
 
-// accept returns the job that has the submission's idempotency key, or creates it, in one step. With an error, d is the
-// job that has the key, if any.
+// accept returns the driver (the task that runs a job) of the job that has the submission's idempotency key, or creates
+// the job, atomically. With an error, d belongs to the job that has the key, if any.
 func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, client string) (d *driver, known bool, err error) {
 	submitted := in.Spec
 	// Submissions that differ only in how the result is judged are the same job.

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// A large job is handed to a new manager (adopted) in several requests. Each has the deadline as of when it is sent.
+// A large job is handed to a new manager (adopted) in several requests. Each request has the time that is left until
+// the job's deadline when that request is sent.
 func TestEveryPartOfAnAdoptionHasCurrentTimes(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 3}, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
@@ -63,7 +64,8 @@ func TestACancelledJobIsHandedOverAsEnded(t *testing.T) {
 	}
 }
 
-// The new manager learns from its workers how the load ended, and the result that its predecessor owed still arrives.
+// The new manager learns from its workers how the load ended, so the result that the previous manager never sent still
+// arrives.
 func TestAnEndedJobIsHandedOverWhileItLacksAResult(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {

@@ -26,7 +26,7 @@ import (
 // contested is a ledger whose lease another gate may have.
 type contested struct {
 	leased
-	other bool
+	other bool // another gate has the lease
 }
 
 func (l *contested) Lease(ctx context.Context, c ledger.Candidate, d time.Duration) (ledger.Candidate, error) {
@@ -48,7 +48,8 @@ type gateState struct {
 // hangs is a latency so long that a write to the ledger never completes during a test.
 const hangs = 1_000_000 * time.Hour
 
-// gateStates includes states in which only the lease, or only the claim on the ledger, stops a deposed gate.
+// gateStates lists the states to test. A gate must hold the lease, and must be the last to have claimed the ledger for
+// writing. In some states, only one of these two checks stops a deposed gate.
 var gateStates = []gateState{
 	{name: "leads alone", leads: true, alone: true},
 	{name: "is leaving", leads: true, alone: true, enter: func(s *stage, _ *contested, _ *memory.Disk) {
@@ -100,7 +101,7 @@ func claimLedger(s *stage, _ *contested, disk *memory.Disk) {
 // gateRequest is a request about a job.
 type gateRequest struct {
 	method string
-	of     func(job, key string) wire.Message
+	of     func(job, key string) wire.Message // builds the request
 }
 
 // promisesNothing reports whether the response to a request only describes the present, so that the lease is enough for
@@ -172,7 +173,8 @@ func TestKeptResultsDoNotDependOnTheStateOfTheGate(t *testing.T) {
 func streamIn(job string) stats.Stream { return (&stage{}).closeOf(job, "wf").Stream }
 
 // gateAnswers lists a gate's response to each request in each state. Where a row has three responses, they are for a
-// running, an ended and an unknown job. "-" means no response, or no acknowledgement of a worker's entries.
+// running, an ended and an unknown job. "marks" means that the gate has acknowledged a worker's entries. "-" means no
+// response, or no such acknowledgement.
 const gateAnswers = `
 leads alone
   job.submit         ok

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// abandoned submits a job of ten minutes that is cancelled after 20 s without a client.
+// abandoned submits a job of ten minutes that is cancelled after 20 s without a client, and returns its id. A stage is
+// the fixture of these tests: a gate, and a scripted peer that acts as both manager and client.
 func (s *stage) abandoned() string {
 	s.register(7)
 	spec := goodJob()
@@ -40,7 +41,7 @@ func TestAJobThatNoClientFollowsIsCancelled(t *testing.T) {
 			require.Equal(r, protocol.JobRunning, s.status(job).State)
 			s.subscribe(job)
 			s.sleep(time.Second)
-			s.deaf = true
+			s.deaf = true // the client stops responding to pushes
 			s.sleep(15 * time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State, "it was followed until then")
 			s.sleep(8 * time.Second)
@@ -52,6 +53,7 @@ func TestAJobThatNoClientFollowsIsCancelled(t *testing.T) {
 }
 
 func TestAJobThatIsFollowedContinues(t *testing.T) {
+	// sign is the client's sign of life.
 	for name, sign := range map[string]func(*stage, string){
 		"by subscribing again": func(s *stage, job string) { s.subscribe(job) },
 		"by taking pushes": func(s *stage, job string) {
@@ -59,6 +61,7 @@ func TestAJobThatIsFollowedContinues(t *testing.T) {
 				s.subscribe(job)
 			}
 			said := s.status(job).Totals.OK
+			// Report one more request, so that the gate has something to push.
 			s.say(s.closeOf(job, "wf").Stream, said+1, said, 1)
 		},
 	} {

@@ -17,14 +17,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// leading returns the state of a new gate, none of whose tasks run.
+// leading returns the term of a new gate, which holds its state as a leader. None of the gate's tasks run.
 func leading(r *check.Run, env core.Env, config Config) *term {
 	g, err := New(env, config)
 	require.NoError(r, err)
 	return g.term.Load()
 }
 
-// withJobs runs a script with a small gate and its jobs, none of whose tasks run.
+// withJobs runs a script with a gate that has little memory, and n jobs. None of their tasks run.
 func withJobs(t *testing.T, n int, script func(r *check.Run, env core.Env, g *term, jobs []*driver)) {
 	simtest.CheckWith(t, once, func(r *check.Run) {
 		w := r.World(sim.Config{StepLimit: time.Minute})
@@ -60,7 +60,8 @@ func TestLogsThatCannotBeTrimmedDoNotKeepTheirTaskBusy(t *testing.T) {
 	})
 }
 
-// Other tasks may still use a job that they found before it was forgotten.
+// Other tasks may still use a job that they found before it was forgotten. That must not count against the gate's
+// memory budgets.
 func TestAForgottenJobTakesNothingOfTheBudgets(t *testing.T) {
 	withJobs(t, 1, func(r *check.Run, _ core.Env, g *term, jobs []*driver) {
 		j, some := jobs[0], job.Entries{Reports: []accounting.Report{{Entries: make([]stats.Entry, 64)}}}

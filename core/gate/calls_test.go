@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// The tests in this file use play, which runs a gate with one scripted peer (the stage) that acts as both manager and
+// client.
 func TestClosingAStreamIsIdempotent(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
@@ -57,6 +59,7 @@ func TestAManagerCannotCloseAStreamThatItDoesNotOwn(t *testing.T) {
 	})
 }
 
+// The result wait is how long the gate waits for other datacenters after a workflow's first result.
 func TestTheResultWaitOfAWorkflowStartsAtItsOwnFirstResult(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
@@ -88,7 +91,7 @@ func TestAClientThatComesBackGetsWhatItMissed(t *testing.T) {
 			last := subscribe(0)
 			s.sleep(time.Second)
 			require.Len(r, s.pushed, int(last))
-			s.deaf = true
+			s.deaf = true // the client stops responding to pushes
 			s.end(job.Job, "wf")
 			s.sleep(10 * time.Second)
 			require.NotContains(r, s.gate.Tasks(), "job/"+job.Job+"/to/p", "it was given up")
@@ -109,6 +112,7 @@ func TestAClientThatRewindsDuringAPushGetsAllPushesAgain(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.job().Job
+			// Subscribe again from the start, before the response to the first pushes.
 			s.before = func() {
 				s.subscribe(job)
 				s.sleep(time.Second)
@@ -177,7 +181,7 @@ func TestAGateThatIsAskedToStopEndsAllItsTasks(t *testing.T) {
 }
 
 // Two processes may have one name, for example two clients that use the same configuration.
-func TestTheGateCallsTheVeryProcessThatRegisteredOrSubscribed(t *testing.T) {
+func TestTheGateDistinguishesProcessesWithTheSameName(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			s.register(7)
@@ -202,8 +206,9 @@ func TestTheGateCallsTheVeryProcessThatRegisteredOrSubscribed(t *testing.T) {
 	})
 }
 
-// A worker that another process has displaced stops by itself. Its counts may arrive before its manager has had the
-// stream closed, and must not be lost.
+// A worker stops by itself when another process takes its name. Its final counts (protocol.Refused) may reach the gate
+// before its manager has closed the stream. They must not be lost, so the gate responds with Busy and the sender
+// retries.
 func TestCountsThatArriveBeforeTheCloseAreAskedForAgain(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {

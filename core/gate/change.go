@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
+// changeJob handles a client's request to change the load of a running job.
 func (t *term) changeJob(_ core.Address, in *protocol.Change, r rpc.Responder) {
 	switch d := t.findFor(r, in.Job, protocol.MethodChange); {
 	case d == nil:

@@ -13,6 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// In these tests, playOn runs a script against a gate whose ledger is on disk. The stage s plays both manager and
+// client, and s.ended has the gate's requests to end a job. With Faults.Full at 1000 (per thousand), every write finds
+// the disk full.
 func TestAManagerLearnsThatTheLedgerCannotBeWritten(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -68,7 +71,7 @@ func TestAGateThatTakesOverLearnsOfACancellationFromItsDatacenters(t *testing.T)
 		started := check.Draw(r, "the load had started", true, false)
 		disk := &memory.Disk{}
 		playOn(r, disk, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
-			s.full = !started
+			s.full = !started // if the datacenter has no room, the job stays in the queue
 			job := s.job().Job
 			s.cancelUnsaved(disk, job)
 			s.gate.Crash()

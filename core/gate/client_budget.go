@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// checkBudget returns why a client may not submit a job now. Without certificates the owners of jobs are unknown, so
-// there is no budget. Called under the lock.
+// checkBudget returns an error if a job would exceed the number of jobs or the rate that the client's group may have at
+// once. Without certificates the owners of jobs are unknown, so there is no such budget. Called under the lock.
 func (t *term) checkBudget(rights *Rights, spec protocol.JobSpec) error {
 	group, maxJobs, maxRate := rights.Group, int(rights.Jobs), float64(rights.Rate)
 	if group == "" || maxJobs == 0 && maxRate == 0 {
@@ -44,7 +44,8 @@ func (t *term) usage(group string) (jobs int, rate float64) {
 	return jobs, rate
 }
 
-// highestRate returns the job's highest rate, including an admitted change. Called under the term's lock.
+// highestRate returns the job's highest rate, including a change of the rate that the gate has accepted. Called under
+// the term's lock.
 func (h *handle) highestRate() float64 { return max(h.admitted, highestRate(*h.view.Load().Spec)) }
 
 func rateText(rate float64) string {
@@ -62,6 +63,7 @@ func highestRate(spec protocol.JobSpec) (sum float64) {
 	return sum
 }
 
+// highestOf returns the most iterations a second that one workflow's plan can start.
 func highestOf(p load.Plan) float64 {
 	if p.Closed {
 		return float64(p.Users()) / p.Pause.Seconds() // +Inf without a pause
@@ -76,6 +78,6 @@ func highestOf(p load.Plan) float64 {
 			rate = max(rate, float64(c.Rate.Count)*float64(time.Second)/float64(c.Rate.Per))
 		}
 	}
-	part, of := p.Weight()
+	part, of := p.Weight() // the workflow's fraction of a rate that several workflows share
 	return rate * float64(part) / float64(of)
 }

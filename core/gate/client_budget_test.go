@@ -36,7 +36,7 @@ func TestTheHighestRateOfAPlan(t *testing.T) {
 	}
 }
 
-func TestAClientHasABudget(t *testing.T) {
+func TestAClientsJobsAndTotalRateAreLimited(t *testing.T) {
 	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 		g.config.ClientJobs, g.config.ClientRate = 2, 25 // a job plans 10/s
 		submit := func(owner, key string, rate uint64) (*driver, error) {
@@ -78,7 +78,7 @@ func TestAClientHasABudget(t *testing.T) {
 	})
 }
 
-func TestAChangeStaysWithinTheBudget(t *testing.T) {
+func TestAChangeOfRateMustStayWithinTheClientsRateLimit(t *testing.T) {
 	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 		g.config.ClientRate = 25 // a job plans 10/s
 		var jobs []*driver

@@ -21,8 +21,8 @@ import (
 func TestAClientLeavesRoomForOthers(t *testing.T) {
 	const plenty = 1000
 	for name, c := range map[string]struct {
-		active, kept int
-		alone, two   int // the jobs that a first client gets, and that a second client gets after it
+		active, kept int // the gate's limits: jobs that run or wait, and jobs that it keeps in all
+		alone, two   int // how many jobs the gate accepts from a first client, and then from a second client
 		refusal      string
 	}{
 		"jobs that run or wait": {active: 16, kept: plenty, alone: 12, two: 3, refusal: "has 12 of the 16 jobs"},
@@ -85,7 +85,8 @@ func TestRetriesOfRefusedSubmissionsAreSpacedApart(t *testing.T) {
 	require.LessOrEqual(t, len(tries), queue.MaxGroups)
 }
 
-// Otherwise the group with most jobs in the queue would go first after every failover.
+// Clients belong to groups, which take turns in the queue. If a failover reset their order, the group with the most
+// jobs in the queue would go first after every failover.
 func TestTheQueueOrderOfGroupsSurvivesAFailover(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -100,7 +101,7 @@ func TestTheQueueOrderOfGroupsSurvivesAFailover(t *testing.T) {
 				s.sleep(time.Second)
 				return d.ID
 			}
-			s.register(7)
+			s.register(7) // the datacenter's manager registers with the gate
 			submit("ann", "runs")
 			s.gate.Crash()
 			s.gate.Restart()

@@ -38,7 +38,7 @@ type Config struct {
 	PushTries   int           // failed pushes until a subscription is given up: 1 to 100
 	Retention   time.Duration // how long a finished job is kept: 0 to 24 h
 	KeyMemory   time.Duration // minimum time that an idempotency key is kept: 0 to 24 h
-	// wait before the first retry of a call; doubles, with full jitter: from 1 ms
+	// RetryFirst is the wait before the first retry of a call: at least 1 ms. Later waits double, with full jitter.
 	RetryFirst    time.Duration
 	RetryLongest  time.Duration // maximum of that wait: RetryFirst to 1 min
 	MostCallsOpen int           // calls in flight, in each direction: 16 to 100,000
@@ -49,7 +49,7 @@ type Config struct {
 	// ActiveJobs is the maximum number of jobs that have not ended, running or waiting: 1 to 10,000; 0: 1,000. Each
 	// change of the queue examines all waiting jobs.
 	ActiveJobs int
-	// SharedJobs is what clients may do with jobs of others, in a cluster with certificates.
+	// SharedJobs says what a client may do with the jobs of other clients, in a cluster with certificates.
 	SharedJobs Sharing
 	// ClientJobs and ClientRate are the budget of each client, in a cluster with certificates: the number of its jobs
 	// that have not ended, and the requests or iterations a second that these jobs plan. 0: no bound.
@@ -68,7 +68,7 @@ type Config struct {
 	Lease time.Duration
 }
 
-// These are the minimum values of some settings of Config. Rare branches use them, too.
+// These are the minimum values of Config.JobQueue and Config.ReplayLog. Rare branches use them, too.
 const (
 	minQueue  = 16
 	minPushes = 16

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// threeCenters submits a job of one request a second for 90 s in three datacenters, all faked by the script. The job's
-// ResultWait is 30 s. It returns once the gate has told the datacenters to start the load.
+// threeCenters submits a job of one request a second for 90 s in three datacenters, whose managers the test plays. The
+// job's ResultWait is 30 s. It returns once the gate has told the datacenters to start the load.
 func (s *stage) threeCenters() (job string) {
 	for _, dc := range []string{"a", "b", "c"} {
 		reply, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, new(hello(dc, 7)))
@@ -95,7 +95,7 @@ func TestAFailedDatacenterDoesNotShortenTheWaitForTheOthers(t *testing.T) {
 	})
 }
 
-func TestAJobThatNeverHadRoomSaysWhatItWaitedFor(t *testing.T) {
+func TestAJobThatTimesOutInTheQueueSaysWhatItWaitedFor(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {

@@ -11,6 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// The time in the queue does not count towards a job's deadline.
+//
+// The fixtures are in node_test.go. s.full makes the datacenter refuse jobs for lack of room, and s.beat lets time pass
+// while the datacenter sends heartbeats.
 func TestTheDeadlineCountsFromTheStart(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
@@ -63,8 +67,8 @@ func TestTheWaitInTheQueueHasItsOwnLimit(t *testing.T) {
 	})
 }
 
-// Otherwise a manager would give up the job at its original deadline, although the job only waits for another
-// datacenter.
+// The gate keeps extending the deadline at a manager that holds cores for a waiting job. Otherwise the manager would
+// give up the job at its original deadline, although the job only waits for another datacenter.
 func TestManagersThatHoldCoresLearnThatAJobWaits(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
@@ -74,7 +78,7 @@ func TestManagersThatHoldCoresLearnThatAJobWaits(t *testing.T) {
 				Place: "p",
 			})
 			require.NoError(r, err)
-			s.fullFrom = later.Incarnation
+			s.fullFrom = later.Incarnation // only the second datacenter has no room
 			s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Datacenters, spec.Deadline = []string{"dc", "elsewhere"}, 8*time.Second
 			})

@@ -16,10 +16,11 @@
 // writer of package store: accounting counts entries, pushlog numbers pushes, and queue decides which workflow starts
 // next.
 //
-// The gate stores what it promises before it sends it: the response to a submission, an acknowledgement, the content of
-// a push number. With Config.Ledger it stores them there, and a gate that is started again continues its jobs; package
-// ledger describes the records. Without a ledger it stores them in memory, and a job ends with its gate. Managers and
-// clients know a gate by the boot id that every response carries: gates that use the same ledger have the same boot id.
+// The gate stores a job's state before it sends a message that depends on that state: the response to a submission, an
+// acknowledgement, or a numbered push. With Config.Ledger the state is stored in the ledger, and a gate that is started
+// again continues its jobs; package ledger describes the records. Without a ledger the state is only in memory, and a
+// job ends with its gate. Managers and clients know a gate by the boot id that every response carries: gates that use
+// the same ledger have the same boot id.
 //
 // The gate writes whole states, so a restart needs no replay. A finished job is kept until its clients have all pushes,
 // for at most half a push timeout beyond its retention. Otherwise a slow link would lose the result.

@@ -30,7 +30,7 @@ const maxHeldBack = 1024
 // job's promises: the responses and calls that depend on that state.
 type driver struct {
 	*handle
-	records       *store.Job    // nil without a ledger
+	records       *store.Job    // tracks the job's records in the ledger; nil without a ledger
 	outagesBefore time.Duration // how long the ledger had failed when the driver began
 	restoredAt    core.Instant  // when this gate restored the job; 0 if the job was submitted here
 
@@ -53,7 +53,7 @@ type promise struct {
 // checkpoint is a write to the ledger, and the promises that depend on it.
 type checkpoint struct {
 	promises []promise
-	removal  bool
+	removal  bool // the write deletes the expired job from the ledger
 	stopped  bool // the job has left the stage Active in this checkpoint
 	stopping bool // the job has ended or is being stopped in this checkpoint
 	written  atomic.Bool

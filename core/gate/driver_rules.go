@@ -14,14 +14,18 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// driverRules are the invariants and obligations of one job. They are nil in production.
+// driverRules are the invariants and obligations that simulations check for one job and its driver, the gate's task for
+// that job. They are nil in production.
+//
+// A promise is a response or a call that is held back until the job's state is stored in a checkpoint. A new manager
+// adopts a job when the gate hands it the job's state.
 type driverRules struct {
 	*duty.Rules
 	d *driver
 
 	adopters  []uint64            // for each of d.Datacenters: the incarnation of the manager that knows the job
 	first     map[string]uint64   // by datacenter: its first manager, which may know the job from an earlier gate
-	notices   map[notice]bool     // false while the notice is owed, true once its manager has confirmed it
+	notices   map[notice]bool     // false while the notice must still be sent, true once its manager has confirmed it
 	tasks     map[string][]string // by datacenter: the names of the tasks that may call its manager
 	askers    []asker             // the callers that wait for a response
 	followers map[core.Address]*follower
@@ -163,7 +167,7 @@ func (r *driverRules) calls(datacenter string) bool {
 	})
 }
 
-// stepped registers the obligations that the job has after a step.
+// stepped registers the obligations that the job has after it has handled an event.
 func (r *driverRules) stepped(l queuedEvent, effects *job.Effects) {
 	if r == nil {
 		return
@@ -183,6 +187,7 @@ func (r *driverRules) stepped(l queuedEvent, effects *job.Effects) {
 			r.oweNotice(n, l.event)
 		}
 	}
+	// A manager that relays entries is owed no response: it gets one-way marks instead.
 	if _, marks := l.from.(relayer); l.from != nil && !marks && effects.Refusal == nil {
 		to := l.from
 		r.askers = append(r.askers, to)
@@ -201,6 +206,7 @@ func (r *driverRules) fulfilled(p promise) {
 	}
 }
 
+// oweNotice registers the obligation to send a notice to its manager. after is the event that led to the decision.
 func (r *driverRules) oweNotice(n notice, after job.Event) {
 	d, name := r.d, "the leading manager is sent each opened share with its newest plan"
 	if n.Extensions > 0 {
@@ -219,7 +225,7 @@ func (r *driverRules) oweNotice(n notice, after job.Event) {
 	})
 }
 
-// confirmed records what a manager has responded to.
+// confirmed records which notices a manager has received, once it has responded to a call.
 func (r *driverRules) confirmed(c duty.Call) {
 	for _, x := range r.d.members.managers {
 		knows := func(workflow string, changes int) {

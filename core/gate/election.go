@@ -13,14 +13,15 @@ import (
 
 // election is a gate's part in leader election. The election task owns all fields that are not atomic.
 type election struct {
-	env      core.Env
-	ledger   ledger.Shared
-	self     ledger.Candidate
-	length   time.Duration
-	ctx      context.Context // ends when the gate has stopped
-	stop     context.CancelFunc
-	rules    *leaseRules
-	stops    *stopBook                        // points to Gate.stops
+	env    core.Env
+	ledger ledger.Shared
+	self   ledger.Candidate
+	length time.Duration   // the duration of a lease
+	ctx    context.Context // ends when the gate has stopped
+	stop   context.CancelFunc
+	rules  *leaseRules // invariant checks; nil in production
+	// Points to Gate.stops, the cancellations that the ledger may not have yet.
+	stops    *stopBook
 	until    atomic.Int64                     // core.Instant at which the gate stops leading unless it renews the lease
 	leader   atomic.Pointer[ledger.Candidate] // the other gate that leads, as far as is known
 	term     *term                            // nil on a standby; set while the term still reads the ledger
@@ -47,7 +48,8 @@ func newElection(env core.Env, config *Config, shared ledger.Shared, listens cor
 	return e
 }
 
-// run is the task that makes the gate lead while it has the lease, until the shutdown of the node.
+// run is the task that makes the gate lead while it has the lease, until the shutdown of the node. prepare creates the
+// state of a new term.
 func (e *election) run(prepare func() *term) {
 	defer e.stop()
 	for e.env.Context().Err() == nil {
@@ -157,7 +159,7 @@ func (e *election) lead(t *term) {
 		return
 	}
 	e.env.Log().Info("this gate leads", "jobs", len(t.order))
-	t.obey(t.stops.list())
+	t.obey(t.stops.list()) // cancel the jobs whose cancellations the ledger may not have yet
 	t.begin()
 }
 

@@ -24,7 +24,7 @@ type leased struct {
 	ledger.Ledger
 	lost    bool
 	now     func() core.Instant
-	renewed core.Instant
+	renewed core.Instant // when the lease was last granted; recorded only if now is set
 }
 
 func (l *leased) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) (ledger.Candidate, error) {
@@ -39,7 +39,8 @@ func (l *leased) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) (
 
 func (l *leased) Release(context.Context, ledger.Candidate) error { return nil }
 
-// Otherwise a manager that has switched to the next gate could adopt an outdated state of a job.
+// If the gate kept repeating its requests to adopt a job, a manager that has switched to the next gate could adopt an
+// outdated state of the job.
 func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		lease := &leased{}
@@ -53,7 +54,7 @@ func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
 			s.sleep(time.Second)
 			s.job()
 			const many = 10_000
-			s.unanswered = many
+			s.unanswered = many // this many adoption requests get no response; each request counts it down
 			s.register(8)
 			s.sleep(defaultLease)
 			require.Less(r, s.unanswered, many)
@@ -71,7 +72,7 @@ func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
 // foreign is a ledger that its gate cannot read. Another gate takes the lease when the lease is free.
 type foreign struct {
 	leased
-	readings, released int
+	readings, released int // the numbers of calls of Read and Release
 }
 
 func (f *foreign) Read(context.Context, func(string, []byte) error) error {

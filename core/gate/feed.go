@@ -18,10 +18,10 @@ type feed struct {
 type subscription struct {
 	client  core.Address
 	signal  core.Signal
-	rules   core.Rules // nil in production
+	rules   core.Rules // checks invariants in simulations; nil in production
 	sent    uint64     // the last push number that the client has acknowledged
 	epoch   uint64     // raised when the client subscribes again, so that a response to an earlier push is ignored
-	dropped bool       // see dropIdle
+	dropped bool       // the gate has dropped it to limit idle subscriptions; see dropIdle
 }
 
 // allow lets the pushes up to a number be sent.

@@ -22,8 +22,8 @@ type Gate struct {
 	config   Config
 	node     *rpc.Node
 	counters counters
-	stops    stopBook
-	interim  *interim.Board
+	stops    stopBook             // cancellations that the ledger may not have yet
+	interim  *interim.Board       // the newest totals of each stream
 	term     atomic.Pointer[term] // the gate's latest term as leader; see leading
 	election *election            // nil: the gate has no peers, and always leads
 }
@@ -122,7 +122,7 @@ func (g *Gate) handle() {
 	handleInTerm(g, protocol.MethodStreamClose, (*term).closeStream)
 	handleInTerm(g, protocol.MethodNextAttempt, (*term).nextAttempt)
 	handleInTerm(g, protocol.MethodStreamRefused, (*term).refused)
-	kept{g.env, &g.config}.handle(g.node)
+	kept{g.env, &g.config}.handle(g.node) // serves the stored results of ended jobs
 }
 
 // handleInTerm registers a handler that runs while the gate leads.

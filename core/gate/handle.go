@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// handle is how tasks other than the driver use a job: they send it events, and read its state.
+// handle is how tasks other than the driver, the task that runs a job's state machine, use the job: they send it
+// events, and read its state.
 type handle struct {
 	*services
 	queue.Job
@@ -35,10 +36,10 @@ type handle struct {
 	level   atomic.Uint32 // the current backpressure.Level; set under mu
 	contact atomic.Int64  // when a client was last in contact; see job.Now.Contact
 
-	// Guarded by mu.
+	// Guarded by the mutex mu of services.
 	specBytes int      // memory reserved for the specification; 0 once the job has ended
 	admitted  float64  // the job's highest rate, if a change has set one
-	replaced  []string // datacenters with a new manager, of which the job has not learned
+	replaced  []string // datacenters with a new manager that the job has not been told about
 	unadopted []string // datacenters whose manager has not adopted the job yet; includes replaced
 
 	steppedAt core.Instant // time of the job's last step, for the incident record; guarded by mu
@@ -46,7 +47,7 @@ type handle struct {
 	// lock guards job and feed. Only the driver calls job.Step.
 	lock     sync.Locker
 	job      *job.Job
-	feed     feed
+	feed     feed         // the state of sending pushes to the job's clients
 	logBytes atomic.Int64 // size of the job's push log, as the budget counts it; set under the lock
 }
 
@@ -166,7 +167,8 @@ func (h *handle) drain() {
 	}
 }
 
-// changeLog calls f under the lock, and updates the budget of the push logs to what f has added or dropped.
+// changeLog calls f under the lock, and then counts the bytes that f has added to the job's push log, or dropped from
+// it, in the budget of all push logs.
 func (h *handle) changeLog(f func()) {
 	h.lock.Lock()
 	defer h.lock.Unlock()

@@ -92,9 +92,9 @@ func (s *stage) submitNow(in *protocol.Submit) string {
 // incidents are things that go wrong while a job runs, each with the log records and counters that it must cause.
 var incidents = []struct {
 	name   string
-	happen func(s *stage, job string, disk *memory.Disk)
-	counts counts
-	logged []string
+	happen func(s *stage, job string, disk *memory.Disk) // causes the incident
+	counts counts                                        // the gate's counters that are not zero afterwards
+	logged []string                                      // the log records that follow the usual two
 }{
 	{"nothing", func(s *stage, _ string, _ *memory.Disk) { s.job() }, counts{}, []string{"INFO manager registered"}},
 	{"submissions are refused", func(s *stage, _ string, _ *memory.Disk) {
@@ -198,7 +198,7 @@ var incidents = []struct {
 	}},
 }
 
-// resubmission returns the submission of stage.job.
+// resubmission returns the same submission that stage.job sends.
 func resubmission() *protocol.Submit {
 	spec := goodJob()
 	spec.Datacenters, spec.ResultWait = []string{"dc"}, time.Second
@@ -223,7 +223,8 @@ func TestEachIncidentIsCountedAndLogged(t *testing.T) {
 	}
 }
 
-// unreleased is a ledger whose lease cannot be released.
+// unreleased is a ledger whose lease cannot be released. As for any contested ledger, the field other gives the lease
+// to another gate, and the field lost makes the calls for the lease fail.
 type unreleased struct{ contested }
 
 func (*unreleased) Release(context.Context, ledger.Candidate) error { return errors.New("no answer") }
@@ -280,7 +281,9 @@ func (l *countedLeases) Lease(ctx context.Context, c ledger.Candidate, d time.Du
 	return l.contested.Lease(ctx, c, d)
 }
 
-func TestAGateThatStandsByAsksTwiceAsOftenAndRemembersTheLeaderForALease(t *testing.T) {
+// A standby gate asks for the lease twice as often as a leader renews it. If the ledger stops responding, the standby
+// remembers the leader for the length of a lease.
+func TestAStandbyGatePollsTheLeaseAndRemembersTheLeader(t *testing.T) {
 	lease := &countedLeases{}
 	change := func(c *Config) {
 		*lease = countedLeases{}
@@ -338,7 +341,7 @@ func TestAGateThatCannotServeSaysWhy(t *testing.T) {
 	})
 }
 
-// A simulation that takes a rare branch without an effect tests less than it reports.
+// Each rare branch must have an effect. Otherwise a simulation that takes the branch tests less than it reports.
 func TestRareBranchesShrinkTheBoundsOfAJob(t *testing.T) {
 	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
@@ -358,6 +361,7 @@ func TestRareBranchesShrinkTheBoundsOfAJob(t *testing.T) {
 		"gate/short-push-timeout", "gate/one-push-a-call")
 }
 
+// A submission is refused if its idempotency key belongs to a job that is no longer kept, or if its plan is invalid.
 func TestAKeyWhoseJobIsGoneAndAnInvalidPlanAreRefused(t *testing.T) {
 	change := func(c *Config) { c.Retention, c.KeyMemory = 0, time.Hour }
 	playExact(t, inMemory, change, func(r *check.Run, s *stage, _ *memory.Disk) {

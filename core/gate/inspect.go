@@ -21,7 +21,8 @@ type StoredJob struct {
 	Totals   stats.Counts // the requests that were counted until then
 	Bytes    int          // the size of the job's records
 
-	// Status is the status of the job when it is restored, without its counted and planned requests.
+	// Status is the status that the job has when a gate restores it, without the numbers of counted and planned
+	// requests.
 	Status *protocol.JobStatus
 }
 

@@ -17,7 +17,7 @@ type Results interface {
 	Read(job string) (file []byte, owner string, ok bool)
 }
 
-// maxKeptPart is how much of a file one response has, in bytes.
+// maxKeptPart is the maximum number of bytes of a results file in one response.
 const maxKeptPart = core.DefaultMessageLimit / 4
 
 // kept responds to requests for kept results. A standby responds, too: it has the results of the jobs that ended while
@@ -38,6 +38,7 @@ func (k kept) handle(node *rpc.Node) {
 		})
 }
 
+// answer runs a handler in a task of its own, or fails the request if the gate keeps no results.
 func (k kept) answer(r rpc.Responder, answer func()) {
 	if k.config.Results == nil {
 		r.Fail(rpc.Errorf(rpc.NotFound, "this gate keeps no results: start it with --results DIR"))
@@ -59,7 +60,7 @@ func (k kept) list(in *protocol.KeptRequest, r rpc.Responder) {
 		case len(list.Results) < limit:
 			list.Results = append(list.Results, result)
 		default:
-			list.Omitted++
+			list.Omitted++ // counts the results beyond the limit
 		}
 	}
 	r.Reply(&list)

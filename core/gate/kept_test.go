@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// shelf is a fake archive with one result of ann and one of ben. Each result needs two messages.
+// shelf is a fake archive of job results, with one result of the client ann and one of the client ben. Each result is
+// so large that it needs two messages.
 type shelf struct{}
 
 func (shelf) List() []protocol.KeptResult {

@@ -9,7 +9,7 @@ import (
 
 // keys remembers which job each idempotency key names. Each team has its own keys, so several keys may have the same
 // name. A key is forgotten when its job is, and no earlier than Config.KeyMemory after the submission. It is guarded by
-// the term's lock.
+// the lock of the gate's leadership term.
 type keys []key
 
 type key struct {
@@ -18,7 +18,7 @@ type key struct {
 	dropped bool // its job is forgotten; the key has not expired yet
 }
 
-// find returns the key with a name, among those whose owner isOwn accepts.
+// find returns the key that has this name, and an owner for which isOwn returns true.
 func (k *keys) find(name string, isOwn func(owner) bool) (found store.Key, known bool) {
 	for i := range *k {
 		if entry := &(*k)[i]; entry.Name == name && isOwn(owner{entry.Owner, entry.Team}) {

@@ -11,12 +11,12 @@ import (
 
 func anyOwner(owner) bool { return true }
 
-func TestAKeyIsForgottenAfterItsJobAndNotBeforeItsTime(t *testing.T) {
+func TestAnIdempotencyKeyExpiresOnlyIfItIsOldAndItsJobIsForgotten(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		dropped bool
-		before  core.Instant
-		known   bool
+		dropped bool         // the gate has forgotten the key's job
+		before  core.Instant // keys that were added before this instant may expire
+		known   bool         // the key must still be found
 	}{
 		{"its job is kept, however old", false, 1 << 40, true},
 		{"its job is forgotten, but it is young", true, 100, true},

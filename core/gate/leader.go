@@ -14,12 +14,13 @@ import (
 // if there is a ledger.
 type leadership struct {
 	store.Leader
-	earlier core.Instant // until then, managers that led before may respond to workers
+	earlier core.Instant // until this time, displaced managers may still respond to workers
 	stored  bool         // all of this is in the ledger
 }
 
 const (
-	// maxDisplaced bounds leadership.Displaced; beyond it the oldest are forgotten.
+	// maxDisplaced bounds leadership.Displaced, the boot ids of the replaced managers; beyond it the oldest are
+	// forgotten.
 	maxDisplaced = 16
 	// maxPlace bounds the length of a manager's place (its machine and address), in bytes.
 	maxPlace = 512
@@ -41,8 +42,8 @@ func (m *members) known(datacenter string) *manager {
 // standsBy reports whether the sender of hello must wait because another manager leads its datacenter. The sender takes
 // over as soon as the leader leaves or is lost. It takes over at once if it is a new process at the leader's place
 // (machine and address), or if the ledger has no place for the leader. It also takes over at once if the leader has not
-// found this gate yet and workers wait for the sender: after a gate failover, their load would stop before the leader
-// counts as lost.
+// found this gate yet and workers wait for the sender. That can happen after a gate failover, and the workers' load
+// would stop before the leader counts as lost.
 func (m *members) standsBy(hello *protocol.ManagerHello, now core.Instant) bool {
 	x := m.known(hello.Datacenter)
 	if x == nil || x.Boot == hello.Boot || x.Place == "" || x.leaving || now > m.lostAfter(x) {

@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// helloFrom returns the registration of a manager. place names its machine and address, and boot identifies its
+// process.
 func helloFrom(place string, boot uint64) protocol.ManagerHello {
 	return protocol.ManagerHello{
 		Datacenter: "dc-a", Boot: boot, Cores: 4, Heartbeat: time.Second, Place: place, GateTimeout: 20 * time.Second,
@@ -25,8 +27,8 @@ func TestWhichManagerLeads(t *testing.T) {
 		name    string
 		hello   protocol.ManagerHello
 		at      core.Instant // time since the last message of the leader, which has boot id 7 and place a
-		leaving bool
-		waits   bool
+		leaving bool         // the leader is shutting down
+		waits   bool         // the sender must stand by
 	}{
 		{"the leader itself", helloFrom("a", 7), second, false, false},
 		{"another one", helloFrom("b", 8), lost, false, true},
@@ -47,6 +49,8 @@ func TestWhichManagerLeads(t *testing.T) {
 	require.False(t, m.standsBy(&hello, 0), "a leader that was stored without a place may be its earlier process")
 }
 
+// x.earlier is the time until which earlier leaders may still respond to workers. x.Displaced has the boot ids of the
+// managers that were replaced.
 func TestATermHasOneLeaderAndEarlierLeadersStopRespondingInTime(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	x := m.register("a:1", helloFrom("a", 7), second)

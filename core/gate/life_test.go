@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// cancel asks the gate under test to cancel a job. The fixture stage acts as the gate's client and manager.
 func (s *stage) cancel(job string) protocol.Cancelling {
 	answer, err := call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})
 	require.NoError(s.run, err)
@@ -153,6 +154,8 @@ func (s *stage) lost(job string) []protocol.LostStream {
 	return s.final.Lost
 }
 
+// When the attempt of a lost worker is closed, AtMost bounds its uncounted requests. The cases: the worker has
+// certainly stopped, may run for another second, has itself reported its stop (answered), or may run without end.
 func TestACloseBoundsWhatItsWorkerMaySendUntilItHasStopped(t *testing.T) {
 	for name, c := range map[string]struct {
 		change   func(*protocol.CloseStream)
@@ -237,6 +240,7 @@ func dependents(spec *protocol.JobSpec) {
 	}
 }
 
+// state reports the end of a workflow to the gate, with its final state and the values that it provides.
 func (s *stage) state(job, workflow string, end protocol.EndState, provided ...load.Value) {
 	_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, workflow))
 	require.NoError(s.run, err)
@@ -303,7 +307,7 @@ func TestAMissingValueFailsTheWorkflowThatNeedsIt(t *testing.T) {
 	})
 }
 
-func TestAReplacedManagerIsHandedWhatItsPredecessorHad(t *testing.T) {
+func TestANewManagerAdoptsTheJobsOfItsPredecessor(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.job().Job
@@ -351,7 +355,7 @@ func TestAJobWithoutFreeCoresShowsItsQueuePositionAndStartsInTurn(t *testing.T) 
 	})
 }
 
-// A refusal that arrives just as the job ends must not queue its start again.
+// A manager's refusal that arrives just as the job times out must not queue another start of the workflow.
 func TestNoStartWaitsForAJobThatHasEnded(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 1000}, func(r *check.Run) {
 		const half = time.Millisecond / 2 // the latency of a message
@@ -371,7 +375,7 @@ func TestNoStartWaitsForAJobThatHasEnded(t *testing.T) {
 	})
 }
 
-// say sends the gate an entry of the worker with n requests.
+// say sends the gate a stream's entry with a number. It counts n requests, and earlier entries have counted before.
 func (s *stage) say(stream stats.Stream, number, before, n uint64) {
 	var sketch stats.Sketch
 	for range n {
@@ -466,8 +470,8 @@ func TestUsersWhoPauseAreNotStuck(t *testing.T) {
 	})
 }
 
-// A manager corrects a successor's starting point in the plan if it is too early, but only if it has seen the plan
-// begin.
+// Each successor must skip the part of the plan that has elapsed. A manager corrects a starting point that is too
+// early, but only if it has seen the plan begin, so the gate must get it right.
 func TestEachSuccessorBeginsWhereThePlanIs(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playOn(r, &memory.Disk{}, nil, func(s *stage) {

@@ -32,6 +32,7 @@ const leaveCheckInterval = 100 * time.Millisecond
 // take their remaining pushes. All of this takes at most Config.StopWithin. A gate with a ledger only stores its jobs:
 // they continue when it is started again.
 func (t *term) leave() {
+	// Nothing sets this signal, so the wait ends when the context t.life does.
 	_ = t.env.NewSignal().Wait(t.life, core.Forever)
 	defer t.cancel()
 	if t.ctx.Err() != nil {

@@ -42,7 +42,7 @@ func TestAGateThatShutsDownCancelsAJobWhoseQueueWasFull(t *testing.T) {
 			g := s.program.term.Load()
 			d := g.find(job)
 			s.gate.Stop()
-			g.env.Go("slow step", func() { // until the jobs have been cancelled
+			g.env.Go("slow step", func() { // blocks the job's task until the shutdown has cancelled the jobs
 				d.changeLog(func() { _ = g.env.Sleep(g.ctx, 7*time.Second) })
 			})
 			s.sleep(time.Second)
@@ -58,6 +58,7 @@ func TestAGateThatShutsDownCancelsAJobWhoseQueueWasFull(t *testing.T) {
 	})
 }
 
+// A gate that leaves is a gate that is shutting down. Its term is the period in which it leads.
 func TestAGateThatLeavesStopsWaitingForItsJobsWhenItsTermEnds(t *testing.T) {
 	change := func(c *Config) { c.StopWithin = time.Minute }
 	playExact(t, !withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {

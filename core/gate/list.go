@@ -12,7 +12,7 @@ import (
 )
 
 // answerList lists the newest jobs that the caller may see. It shows their state in memory, which may not be stored
-// yet: after a crash of the gate, a job can be back in the state that the ledger has.
+// yet: after a crash of the gate, a job can return to the state that the ledger has.
 func (t *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Responder) {
 	limit := int(in.Limit)
 	if limit == 0 || limit > protocol.MaxListed {

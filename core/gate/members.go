@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// members is the gate's table of managers: the leader of each datacenter, ordered by the datacenter's name. It
-// is guarded by the term's lock.
+// members is the gate's table of managers: the leader of each datacenter, ordered by the datacenter's name. It is
+// guarded by the lock of the gate's current term.
 type members struct {
 	silence         time.Duration // minimum time without a message after which a manager counts as absent
 	managers        []*manager
@@ -38,12 +38,12 @@ type manager struct {
 	lastMessage core.Instant
 	heartbeat   time.Duration // interval of its heartbeats; 0 if it did not report one
 	level       backpressure.Level
-	cores, free uint32
+	cores, free uint32           // its workers' total and unallocated cores
 	edition     uint32           // the newest version of the job format that it understands
 	leaving     bool             // it accepts no new work
 	arrival     jobclock.Arrival // when its last heartbeat arrived
 	profile     *job.ManagerProfile
-	absence     absence
+	absence     absence // the latest interval in which it was absent
 }
 
 // recordCores records the cores in a heartbeat. It returns true when a queued workflow that did not fit before may fit

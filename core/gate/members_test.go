@@ -15,10 +15,12 @@ import (
 
 const second = core.Instant(time.Second)
 
+// hello returns the registration of a datacenter's manager. boot is the random ID of the manager's process.
 func hello(dc string, boot uint64) protocol.ManagerHello {
 	return protocol.ManagerHello{Datacenter: dc, Boot: boot, Cores: 4, Edition: protocol.Edition, Place: "p"}
 }
 
+// An incarnation is the number that the gate gives to one process of a manager.
 func TestAManagerKeepsItsIncarnationUntilItRestarts(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	first := m.register("a:1", hello("dc-a", 7), 0).incarnation
@@ -30,7 +32,8 @@ func TestAManagerKeepsItsIncarnationUntilItRestarts(t *testing.T) {
 	require.Equal(t, []string{"dc-a", "dc-b"}, m.names(second))
 }
 
-// Otherwise each later job for all datacenters would wait for that datacenter until the job's deadline.
+// Otherwise each later job for all datacenters would wait for the datacenter that was shut down until the job's
+// deadline.
 func TestAJobForAllDatacentersOmitsADatacenterThatWasShutDown(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	m.register("a:1", hello("dc-a", 7), 0)
@@ -83,6 +86,7 @@ func TestTheLevelOfASilentManagerExpires(t *testing.T) {
 	require.True(t, changed, "the same level is in force again")
 }
 
+// A manager counts as absent after three of its own heartbeat intervals without a message, within fixed bounds.
 func TestAManagerIsAbsentAfterThreeOfItsOwnHeartbeats(t *testing.T) {
 	for _, test := range []struct {
 		heartbeat   time.Duration
@@ -124,7 +128,8 @@ func TestNoMoreDatacentersRegisterThanAJobMayName(t *testing.T) {
 	require.Len(t, m.managers, jobspec.MaxDatacenters)
 }
 
-// Two managers that replaced each other in turn would each be sent all jobs, again and again.
+// A manager that another manager has replaced must stand by. Two managers that replaced each other in turn would each
+// be sent all jobs, again and again.
 func TestAManagerWhosePlaceWasTakenDoesNotTakeItBack(t *testing.T) {
 	m := members{silence: time.Second}
 	old, other := hello("dc-a", 7), hello("dc-a", 8)

@@ -14,8 +14,8 @@ import (
 // The rest of a job's memory (its plan, its workers' streams, the windows that may still change) is bounded by the
 // limits on a job's specification.
 const (
-	logShare     = 32 // the replay log of one job
-	logsShare    = 4  // all replay logs
+	logShare     = 32 // one job's log of pushes, kept for replay to clients
+	logsShare    = 4  // the push logs of all jobs
 	specsShare   = 4  // the specifications of all jobs that have not ended
 	entriesShare = 16 // entries that wait for the jobs' tasks
 	windowsShare = 16 // the windows that one job holds, besides the windows that may still change

@@ -31,7 +31,7 @@ import (
 // once runs a single seed. It is for tests of sizes, which no interleaving affects.
 var once = simtest.Options{Seeds: 1, Probed: -1}
 
-// fillLog adds about the given number of bytes to a job's log.
+// fillLog adds about the given number of bytes to a job's replay log, which keeps its pushes for clients.
 func fillLog(d *driver, bytes int) {
 	for b := 0; b < bytes; b += 100_000 {
 		pushText(d, 100_000)
@@ -63,7 +63,7 @@ func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
 			}
 			fillLog(jobs[0], 100_000)
 			for _, j := range jobs[1:] {
-				fillLog(j, 3<<20) // 2 MiB, the bound of one log, are kept
+				fillLog(j, 3<<20) // a log keeps only 2 MiB of these
 				_ = env.Sleep(env.Context(), time.Second)
 				require.LessOrEqual(r, g.budgets.logs.used.Load(), int64(16<<20))
 			}
@@ -139,7 +139,7 @@ func TestAFloodOfJobsIsRefusedAndCriticalRequestsPass(t *testing.T) {
 	})
 }
 
-func TestManyClientsAreSentLessEach(t *testing.T) {
+func TestThePushLimitShrinksWithTheNumberOfSubscribers(t *testing.T) {
 	g := &services{config: DefaultConfig()}
 	g.budgets.start(g.config.Memory, nil)
 	require.Equal(t, g.config.PushBytes, g.budgets.pushLimit(g.config.PushBytes))
@@ -227,7 +227,7 @@ func planOf(windows stats.Config) *job.Plan {
 	return &job.Plan{Spec: protocol.JobSpec{Windows: windows}}
 }
 
-func TestAJobOfASmallGateHoldsFewerWindows(t *testing.T) {
+func TestAJobHoldsFewerWindowsOnAGateWithLittleMemory(t *testing.T) {
 	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 		plan := planOf(stats.DefaultConfig())
 		plan.Spec.Workflows, plan.Spec.Datacenters = make([]protocol.WorkflowSpec, 8), []string{"dc"}
@@ -260,7 +260,7 @@ func TestARestartedGateCountsTheJobsThatHaveNotEnded(t *testing.T) {
 	})
 }
 
-func TestWhatAJobHasNoRoomForIsRefusedAndTakesNoMemory(t *testing.T) {
+func TestAJobWithFullQueuesRefusesEventsWithoutUsingMemory(t *testing.T) {
 	playExact(t, inMemory, func(c *Config) { c.JobQueue = minQueue }, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.register(7)
 		g, in := s.program.leading(), submission("k")

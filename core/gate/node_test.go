@@ -33,9 +33,9 @@ type stage struct {
 	run     *check.Run
 	gate    *sim.Node
 	peer    *sim.Node
-	seen    roletest.Recorder
-	failure error // the error that Run may return
-	program *Gate // the gate that the node runs
+	seen    roletest.Recorder // records the gate's log, and selects its rare branches
+	failure error             // the error that Run may return
+	program *Gate             // the gate that the node runs
 	env     core.Env
 	node    *rpc.Node
 
@@ -273,6 +273,7 @@ func (s *stage) submit(key string, change func(*protocol.JobSpec)) protocol.Subm
 	return job
 }
 
+// register registers the peer as the manager of datacenter dc. boot identifies the start of the manager's process.
 func (s *stage) register(boot uint64) protocol.GateHello {
 	manager := hello("dc", boot)
 	reply, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &manager)
@@ -281,6 +282,7 @@ func (s *stage) register(boot uint64) protocol.GateHello {
 	return reply
 }
 
+// closeOf returns the manager's request to close the stream of a workflow's first attempt, whose worker is dead.
 func (s *stage) closeOf(job, workflow string) *protocol.CloseStream {
 	return &protocol.CloseStream{
 		Stream: stats.Stream{Job: job, Datacenter: "dc", Workflow: workflow, Attempt: 1},
@@ -288,6 +290,7 @@ func (s *stage) closeOf(job, workflow string) *protocol.CloseStream {
 	}
 }
 
+// end closes the stream of a workflow, and reports the workflow as completed.
 func (s *stage) end(job, workflow string) {
 	_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, workflow))
 	require.NoError(s.run, err)

@@ -25,11 +25,11 @@ type JobReport struct {
 	Workflows []protocol.WorkflowSpec
 }
 
-// Jobs returns the newest jobs that the gate keeps, at most limit, in the order of their acceptance. Any goroutine
-// may call it. Its cost is proportional to the number of datacenters and workflows.
+// Jobs returns the newest jobs that the gate keeps, at most limit, in the order of their acceptance. Any goroutine may
+// call it. Its cost is proportional to the number of datacenters and workflows.
 func (g *Gate) Jobs(limit int) []JobReport { return g.JobsFor("", limit) }
 
-// JobsFor is like Jobs, but returns only the jobs that a client may see. An empty name may see all.
+// JobsFor is like Jobs, but returns only the jobs that a client may see. If client is empty, all jobs are visible.
 func (g *Gate) JobsFor(client string, limit int) []JobReport {
 	var reports []JobReport
 	jobs := slices.DeleteFunc(g.leading().all(), func(d *driver) bool {
@@ -41,8 +41,8 @@ func (g *Gate) JobsFor(client string, limit int) []JobReport {
 	return reports
 }
 
-// MaySee reports whether a client may see a job or a result with this Owner and Team. An empty name may see all. Any
-// goroutine may call it.
+// MaySee reports whether a client may see a job or a result with this Owner and Team. If client is empty, everything is
+// visible. Any goroutine may call it.
 func (g *Gate) MaySee(client, jobOwner, jobTeam string) bool {
 	return g.config.permit(owner{jobOwner, jobTeam}, &core.Peer{Name: client, Role: "client"}, ShareLook) == nil
 }
@@ -56,8 +56,8 @@ func (g *Gate) StandsBy() string {
 	return detailOf(g.election.standsBy())
 }
 
-// Ready returns nil if the gate leads and can accept jobs, or stands by to do so, and otherwise why not. Any goroutine
-// may call it.
+// Ready returns nil if the gate is the leader and can accept jobs, or is a standby that could take over. Otherwise the
+// error says why it is not ready. Any goroutine may call it.
 func (g *Gate) Ready() error {
 	if g.env.Context().Err() != nil {
 		return role.ErrStopping

@@ -28,6 +28,8 @@ func TestALostManagerOffersNoCores(t *testing.T) {
 	require.Equal(t, []DatacenterReport{want}, m.reports(lost+1))
 }
 
+// The tests of this file use the fixtures play, playOn and playExact, which run a script against a simulated gate. The
+// script's stage acts as both the gate's manager and its client.
 func TestAGateIsReadyWhileItsLedgerCanBeWritten(t *testing.T) {
 	simtest.CheckWith(t, once, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -75,6 +77,7 @@ func TestAGateReportsItsJobsAndDatacenters(t *testing.T) {
 	playExact(t, inMemory, func(c *Config) { c.Results = shelf{} }, func(r *check.Run, s *stage, _ *memory.Disk) {
 		first, second := s.job().Job, s.submitNow(submission("second"))
 		g := s.program
+		// the worker reports three requests
 		s.say(streamIn(first), 1, 0, 3)
 		s.end(first, "wf")
 		s.sleep(moment)
@@ -138,6 +141,7 @@ func TestAStatusHasTheCriteriaOfItsJob(t *testing.T) {
 	}
 }
 
+// Inspect reads the jobs in a ledger. Here the records of two of three jobs are damaged.
 func TestInspectReadsWhatItCanAndNamesTheFirstJobThatItCannot(t *testing.T) {
 	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 		ids := []string{s.job().Job, s.submitNow(submission("second")), s.submitNow(submission("third"))}
@@ -163,6 +167,7 @@ func TestInspectReadsWhatItCanAndNamesTheFirstJobThatItCannot(t *testing.T) {
 	})
 }
 
+// A protocol.KeptList lists the results of earlier jobs in the gate's archive. shelf is a fake archive.
 func TestAKeptListIsBoundedAndFilteredByName(t *testing.T) {
 	playExact(t, inMemory, func(c *Config) { c.Results = shelf{} }, func(r *check.Run, s *stage, _ *memory.Disk) {
 		list, err := call[protocol.KeptList](s, protocol.MethodKept, &protocol.KeptRequest{Limit: 1})
@@ -174,7 +179,7 @@ func TestAKeptListIsBoundedAndFilteredByName(t *testing.T) {
 	})
 }
 
-// as returns the stage of a client with a certificate.
+// as returns a test fixture (stage) that acts as a client whose certificate has the given name.
 func (s *stage) as(name string) *stage {
 	client := &stage{run: s.run, env: s.env}
 	s.peer.SetIdentity(name, "client")

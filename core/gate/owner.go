@@ -28,7 +28,8 @@ type owner struct {
 	team   string // the client's team at submission; empty if the gate had no policy, or did not record the team
 }
 
-// groupOf returns the group of an owner's job. A job stays with its team when its client moves to another team.
+// groupOf returns the team (the policy's group) to which a job belongs. A job stays with its team when its client moves
+// to another team.
 func (c *Config) groupOf(o owner) string {
 	if c.Policy != nil && o.team != "" {
 		return o.team

@@ -13,10 +13,10 @@ func TestAJobBelongsToWhoSubmittedIt(t *testing.T) {
 	ann, ben := &core.Peer{Name: "ann", Role: "client"}, &core.Peer{Name: "ben", Role: "client"}
 	gate := &core.Peer{Name: "gate", Role: "gate"}
 	for _, c := range []struct {
-		owner        string
-		peer         *core.Peer
-		shared       Sharing
-		look, cancel bool
+		owner        string     // the client that has submitted the job
+		peer         *core.Peer // the caller
+		shared       Sharing    // what the gate lets clients do with other clients' jobs
+		look, cancel bool       // whether the caller may see the job, and cancel it
 	}{
 		{"ann", ann, ShareNothing, true, true},
 		{"ann", ben, ShareNothing, false, false},

@@ -13,8 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// recordProfile copies what incident records need from a manager's hello into x. Call it while x still describes the
-// datacenter's previous registration.
+// recordProfile copies what incident records need from a manager's hello into x. An incident record lists what has
+// happened to a job, so that the simulator can recreate it. Call recordProfile while x still describes the datacenter's
+// previous registration.
 func (m *members) recordProfile(x *manager, hello *protocol.ManagerHello, now core.Instant) {
 	if answered := now.Add(-hello.GateSilence); hello.GateSilence > 0 && answered < m.began {
 		m.vacancy = min(m.vacancy, m.began.Sub(answered))
@@ -73,9 +74,9 @@ func (s *services) sleep(ctx context.Context, signal core.Signal, d time.Duratio
 	}
 }
 
-// dateVacancy estimates when the previous gate was last alive, from the latest write of any job. One job is not enough,
-// because a queued job is not written. Managers may report a later time. An outage of the ledger cannot have begun
-// before that write.
+// dateVacancy estimates the vacancy, the time without a leading gate before this gate began to lead. It takes the
+// latest write of any job as the previous gate's last sign of life. One job is not enough, because a queued job is not
+// written. Managers may report a later time. An outage of the ledger cannot have begun before that write.
 func (t *term) dateVacancy(jobs []*store.Found) {
 	var written stats.Time
 	for _, found := range jobs {
@@ -85,7 +86,8 @@ func (t *term) dateVacancy(jobs []*store.Found) {
 	t.ledgerOutage.from = max(t.ledgerOutage.from, t.members.began.Add(-t.members.vacancy))
 }
 
-// recordReturn ends the absence of a manager whose message has arrived. Its jobs may have had no step meanwhile.
+// recordReturn ends the absence of a manager whose message has arrived. The absence is kept, because the manager's jobs
+// may not have handled any event meanwhile, and so have not recorded it yet.
 func (m *members) recordReturn(x *manager, now core.Instant) {
 	if now > m.absentAfter(x) {
 		x.absence = absence{x.lastMessage, now}
@@ -113,8 +115,8 @@ func (h *handle) addConditions(now *job.Now) {
 	now.PredecessorSeen, now.Silent = at(h.members.began.Add(-h.members.vacancy)), h.silences()
 }
 
-// silences returns the managers of the job that are absent, or have returned since the job's last step. A manager does
-// not count as silent while the gate itself stalls. Called under the lock.
+// silences returns the managers of the job that are absent, or have returned since the job last handled an event. A
+// manager does not count as silent while the gate itself stalls. Called under the lock.
 func (h *handle) silences() (silent []job.Silence) {
 	now := h.env.Now()
 	for _, name := range h.Datacenters {
@@ -135,8 +137,8 @@ func (h *handle) silences() (silent []job.Silence) {
 	return silent
 }
 
-// statusWithIncident returns the job's status with its incident record. It needs neither the driver nor the ledger,
-// since either may be why the job hangs.
+// statusWithIncident returns the job's status with its incident record. It needs neither the task that drives the job
+// nor the ledger, since either may be why the job hangs.
 func (h *handle) statusWithIncident() *protocol.JobStatus {
 	view := h.view.Load()
 	now := job.Now{Time: h.now(), Level: h.levelNow()}

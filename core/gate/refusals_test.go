@@ -13,8 +13,8 @@ import (
 // A gate that leaked a little of a budget at each refusal would refuse everything after a day.
 func TestARefusedSubmissionUsesNoBudget(t *testing.T) {
 	for _, refusal := range []struct {
-		why   string
-		cause func(g *term, in *protocol.Submit, owner *string)
+		why   string                                            // a part of the expected error
+		cause func(g *term, in *protocol.Submit, owner *string) // brings the refusal about
 	}{
 		{"the key names a job with another specification", func(_ *term, in *protocol.Submit, _ *string) {
 			in.Key = "0"

@@ -16,6 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
+// checkHello validates a manager's hello, its request to register. Edition is the version of the job format that the
+// manager understands, Boot is a random ID of its process, and Place names its machine and address.
 func checkHello(in *protocol.ManagerHello) error {
 	if err := job.CheckName("datacenter", in.Datacenter); err != nil {
 		return err
@@ -42,8 +44,8 @@ func (t *term) register(from core.Address, in *protocol.ManagerHello, r rpc.Resp
 }
 
 // answerHello responds to a manager's hello once the ledger records which manager leads, because the same manager must
-// lead after a restart of the gate. outlived is the boot id of the manager that led when the sender responded to a
-// ping, or 0.
+// lead after a restart of the gate. outlived is 0, unless the sender has just responded to a ping (see rivalError):
+// then it is the boot id of the leading manager, which the sender may now replace.
 func (t *term) answerHello(from core.Address, in *protocol.ManagerHello, r rpc.Responder, outlived uint64) {
 	answer, unstored, err := t.admitManager(r.Caller(), in, outlived)
 	var rival rivalError

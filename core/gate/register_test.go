@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// The registration of a crashed manager (boot 6) arrives after its successor (boot 7) has registered. The gate must
+// still accept the successor's heartbeats.
 func TestALateRegistrationOfACrashedManagerReplacesNobody(t *testing.T) {
 	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.sleep(time.Second)

@@ -13,7 +13,7 @@ import (
 )
 
 // relay handles a manager's message with the reports of its workers. It splits the reports by job, and queues each part
-// for its job. The entries of all workers are in one part, because each part costs the job a merge. It never waits.
+// for its job. The entries of all workers are in one part, because each part costs the job a merge. relay never waits.
 func (t *term) relay(_ core.Address, in *protocol.Relay, r rpc.Responder) {
 	var known bool
 	t.locked(func() { known = t.recordMessage(in.Datacenter, in.Boot, in.Level) != nil })
@@ -56,8 +56,9 @@ func (t *term) relay(_ core.Address, in *protocol.Relay, r rpc.Responder) {
 	}
 }
 
-// rejectUnknown responds to entries of an unknown job, so that their worker stops sending them. If another gate may
-// know the job, they get no response: their worker keeps them, and sends them again after a while.
+// rejectUnknown responds to entries of an unknown job, so that their worker stops sending them. If the job is in the
+// ledger but this gate cannot read it, another gate may. Then the entries get no response: their worker keeps them, and
+// sends them again after a while.
 func (t *term) rejectUnknown(to relayer, report accounting.Report) {
 	t.counters.entriesUnknown.Add(uint64(len(report.Entries)))
 	if t.unreadable[report.Entries[0].Stream.Job] != nil {

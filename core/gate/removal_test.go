@@ -23,7 +23,7 @@ func TestAJobThatEndsWhileNothingCanBeStoredIsKeptForItsClients(t *testing.T) {
 				spec.Deadline, spec.ResultWait = 10*time.Second, 5*time.Second
 			}).Job
 			s.sleep(time.Second)
-			disk.Faults.Full = 1000
+			disk.Faults.Full = 1000 // of 1,000 writes, all find the disk full
 			s.sleep(2 * time.Minute)
 			disk.Faults.Full = 0
 			s.sleep(5 * time.Second)
@@ -47,7 +47,7 @@ func TestAGateForgetsAJobOnlyWhenItsRecordsAreRemoved(t *testing.T) {
 			job := s.job().Job
 			s.end(job, "wf")
 			s.sleep(2 * time.Second)
-			disk.Faults.Full = 1000
+			disk.Faults.Full = 1000 // of 1,000 writes, all find the disk full
 			s.sleep(10 * time.Second)
 			s.gate.Stop()
 			s.sleep(time.Minute)

@@ -47,7 +47,7 @@ func (t *term) claim(l ledger.Ledger) (err error) {
 		}
 	}
 	slices.SortFunc(t.order, func(a, b *driver) int { return cmp.Compare(a.job.StartedAt(), b.job.StartedAt()) })
-	for _, d := range t.order { // restore the order in which groups took turns at the previous gate
+	for _, d := range t.order { // restore the fair queue's order among groups of jobs, as at the previous gate
 		if d.job.StartedAt() != 0 {
 			t.queue.Serve(d.Group)
 		}
@@ -94,6 +94,7 @@ func (t *term) restoreJob(found *store.Found) error {
 	return nil
 }
 
+// keepUnreadable remembers a stored job that cannot be restored, so that requests for it are refused with the reason.
 func (t *term) keepUnreadable(found *store.Found, err error) {
 	u := &unreadable{
 		owner:   owner{found.Plan.Owner, found.Plan.Team},

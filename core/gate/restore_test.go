@@ -24,6 +24,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// The tests of this file run a gate with a ledger on a simulated disk. The fixture stage (node_test.go) acts as its
+// manager and its client; the argument of s.register is the boot id of the manager's process. Faults.Full is a rate per
+// 1,000 writes, so 1000 makes every write fail.
 func TestAGateThatCannotWriteTakesNoJobsUntilItCan(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -68,6 +71,7 @@ func TestAGateWithALedgerStopsWithoutCancellingJobs(t *testing.T) {
 	})
 }
 
+// The key is the idempotency key of a submission.
 func TestAKeyIsRememberedLongerThanItsJobAcrossRestarts(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -123,8 +127,8 @@ func TestARestartedGateSendsRequestsAsTheyWereSubmitted(t *testing.T) {
 	})
 }
 
-// When a gate is killed right after a cancellation, its manager may not know of the cancellation, and has measurements
-// to deliver.
+// When a gate is killed right after a cancellation, its manager may not know of the cancellation, and may still have
+// measurements to deliver.
 func TestARestartedGateEndsACancelledJobInItsDatacenters(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		returnsLate := check.Draw(r, "the manager returns late", false, true)
@@ -168,8 +172,8 @@ func (l recordsOf) Read(_ context.Context, each func(string, []byte) error) (err
 	return err
 }
 
-// Otherwise a gate that is restarted in between would continue the ended job, at a target that another job is using by
-// then.
+// A target becomes free for the next job only when the ledger has the end of the job that used it. Otherwise a gate
+// that is restarted in between would continue the ended job, at a target that another job is using by then.
 func TestATargetIsFreeOnlyWhenTheLedgerHasTheEndOfItsJob(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{Faults: memory.Faults{Latency: 100 * time.Millisecond}}
@@ -188,6 +192,7 @@ func TestATargetIsFreeOnlyWhenTheLedgerHasTheEndOfItsJob(t *testing.T) {
 	})
 }
 
+// pushesOn returns the number of a job's push records on the disk.
 func pushesOn(disk *memory.Disk, job string) (n int) {
 	for key := range disk.Records() {
 		if strings.HasPrefix(key, "job/"+job+"/push/") {
@@ -293,7 +298,7 @@ func TestACancellationStopsTheLoadWhenItTurnsOutThatItCannotBeStored(t *testing.
 	})
 }
 
-// A single record that is damaged, or that only another version can read, keeps no other job from continuing.
+// A single record that is damaged, or that only another version can read, does not keep other jobs from continuing.
 func TestAJobThatCannotBeReadStaysInTheLedgerAndStopsNoOther(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -321,7 +326,8 @@ func TestAJobThatCannotBeReadStaysInTheLedgerAndStopsNoOther(t *testing.T) {
 	})
 }
 
-// The job ends with the results of its datacenters, which they can deliver only when the gate is back.
+// The job's deadline passes while the gate is down. The job still ends with the results of its datacenters, which they
+// can deliver only when the gate is back.
 func TestADeadlineThatPassesWithoutAGateLosesNoResult(t *testing.T) {
 	for _, c := range []struct {
 		name      string
@@ -364,7 +370,8 @@ func TestADeadlineThatPassesWithoutAGateLosesNoResult(t *testing.T) {
 	}
 }
 
-// This includes a request that arrives while the job is being removed from the ledger.
+// Every request about a job whose retention time has ended gets a reply, even a request that arrives while the job is
+// being removed from the ledger.
 func TestEveryRequestAboutAJobThatIsForgottenIsAnswered(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{Faults: memory.Faults{Latency: 300 * time.Millisecond}}

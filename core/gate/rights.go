@@ -30,7 +30,7 @@ type Rights struct {
 	Group string
 	// All is true for operators, who see and cancel all jobs.
 	All bool
-	// MaxPriority is the highest priority of its jobs: 0 to protocol.MaxPriority.
+	// MaxPriority is the highest priority that the client's jobs may have: 0 to protocol.MaxPriority.
 	MaxPriority uint32
 	// Jobs and Rate are the budget of the group: the number of its jobs that have not ended, and the requests or
 	// iterations a second that these jobs plan. 0: no bound.
@@ -38,13 +38,13 @@ type Rights struct {
 	// Datacenters lists the datacenters that the client's jobs may name, and is the default for jobs that name none;
 	// nil: all.
 	Datacenters []string
-	// Check returns why the client may not submit a job, for another reason; nil allows every job. It may add
-	// restrictions to the job, which runs as Check leaves it.
+	// Check may refuse a job for a reason that the other fields do not cover; nil allows every job. It may also change
+	// the job to add restrictions, and the job then runs with these changes.
 	Check func(*protocol.JobSpec) error
 }
 
-// rightsOf returns the rights of a client. Without a policy, each client is a group of its own. A name is empty if the
-// cluster has no certificates.
+// rightsOf returns the rights of a client. Without a policy, each client is a group of its own. The client's name is
+// empty if the cluster has no certificates.
 func (c *Config) rightsOf(client string) Rights {
 	if c.Policy != nil && client != "" {
 		return c.Policy.Rights(client)

@@ -38,7 +38,7 @@ func TestAPolicyDecidesWhoSubmitsWhat(t *testing.T) {
 		}
 		unchanged := func(*protocol.JobSpec) {}
 		for _, c := range []struct {
-			text, client string
+			text, client string // the expected error, and the client that submits
 			change       func(*protocol.JobSpec)
 		}{
 			{"the job has priority 6, and shop may have at most 5", "ann", func(s *protocol.JobSpec) {
@@ -66,7 +66,7 @@ func TestAPolicyDecidesWhoSubmitsWhat(t *testing.T) {
 	})
 }
 
-func TestATeamUsesItsOwnJobsAndOperatorsAll(t *testing.T) {
+func TestOnlyTheOwnersTeamAndOperatorsMayCancelAJob(t *testing.T) {
 	config := Config{Policy: teams{}}
 	for who, allowed := range map[string]bool{"ann": true, "ben": true, "eva": false, "ian": false, "root": true} {
 		err := config.permit(owner{client: "ann"}, &core.Peer{Name: who, Role: "client"}, ShareCancel)
@@ -80,7 +80,7 @@ func TestAClientSeesItsTeamsJobsAndSharedOnes(t *testing.T) {
 	policy := Config{Policy: teams{}}
 	for _, c := range []struct {
 		config              Config
-		client, owner, team string
+		client, owner, team string // who asks, and the owner and the team of the job
 		want                bool
 	}{
 		{Config{}, "ann", "ann", "", true},

@@ -39,7 +39,8 @@ func newRules(t *term) *rules {
 	return r
 }
 
-// beliefs lists what the gate's state says about its managers, so that package duty can check it against the messages.
+// beliefs lists what the gate's state says about its managers, so that package duty can check it against the messages
+// that the gate has really sent and received.
 func (r *rules) beliefs() {
 	e := &r.calls.Evidence
 	for _, x := range r.t.members.managers {
@@ -80,6 +81,7 @@ func (r *leaseRules) calling() func(holder ledger.Candidate, err error) {
 	}
 }
 
+// check checks the invariants that must hold after every step.
 func (r *rules) check() {
 	// Only the gate can check this. A manager may also hear from a gate that was suspended, and no longer leads.
 	for _, x := range r.t.members.managers {
@@ -125,6 +127,7 @@ func (r *rules) accepted(d *driver) {
 	r.lastOrder = d.Order
 }
 
+// calling checks a call that the gate is about to make.
 func (r *rules) calling(c duty.Call) {
 	switch c.Request.(type) {
 	case *protocol.Adopt, *protocol.Open, *protocol.JobEnd, *protocol.Extend:
@@ -159,6 +162,7 @@ func (r *rules) returned(c duty.Call) {
 	}
 }
 
+// responding checks a response that the gate is about to send.
 func (r *rules) responding(request, _ wire.Message, err error) {
 	if in, is := request.(*protocol.NextAttempt); is {
 		if *in == r.granted && errors.Is(err, rpc.Conflict) {

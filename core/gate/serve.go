@@ -12,8 +12,9 @@ import (
 // maxReason bounds the bytes of the reason for a cancellation.
 const maxReason = 1024
 
-// findFor returns the job that a client's request is about. If the job is unknown or unreadable, or the client lacks
-// permission, it fails the request and returns nil.
+// findFor returns the driver, the task that runs a job, for the job that a client's request is about. If the job is
+// unknown, or this version of the gate cannot read it from the ledger, or the client lacks permission, findFor fails
+// the request and returns nil.
 func (t *term) findFor(r rpc.Responder, id, method string) *driver {
 	d := t.find(id)
 	switch {
@@ -27,7 +28,8 @@ func (t *term) findFor(r rpc.Responder, id, method string) *driver {
 	return nil
 }
 
-// isPermitted reports whether a client may call a method about a job of an owner. If not, it refuses the request.
+// isPermitted reports whether a client may call a method on a job that belongs to the given owner. If not, it refuses
+// the request.
 func (t *term) isPermitted(r rpc.Responder, of owner, id, method string) bool {
 	needed := ShareLook
 	if method == protocol.MethodCancel || method == protocol.MethodChange {
@@ -109,7 +111,8 @@ func (t *term) stopUnreadable(id string, r rpc.Responder) {
 		detailOf(t.unreadable[id].refusal)))
 }
 
-// forward passes a manager's request to its job. If another gate may know the job, the manager must retry.
+// forward passes a manager's request to its job. If this gate cannot read the job but another gate may, it replies
+// Busy, so that the manager retries.
 func (t *term) forward(id string, in wire.Message, r rpc.Responder) {
 	if d := t.find(id); d != nil {
 		d.request(job.Request{Message: in}, r)
@@ -130,6 +133,7 @@ func (t *term) nextAttempt(_ core.Address, in *protocol.NextAttempt, r rpc.Respo
 	t.forward(in.Stream.Job, in, r)
 }
 
+// refused forwards the counts that a worker reports for an attempt whose stream the gate has closed.
 func (t *term) refused(_ core.Address, in *protocol.Refused, r rpc.Responder) {
 	t.forward(in.Stream.Job, in, r)
 }

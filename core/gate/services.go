@@ -31,7 +31,7 @@ type services struct {
 	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	members members
 	queue   queue.Queue
-	// For incident records.
+	// The next two fields are kept for the record of a job that `windtunnel sim --incident` reads.
 	stall         absence      // the latest interval in which this process did not run
 	stopRequested core.Instant // when its shutdown was requested; 0: never
 
@@ -92,7 +92,8 @@ func (s *services) callManager(
 	}, again)
 }
 
-// largePartsOf returns the parts that may be large of an adoption, the request that hands a job to a new manager.
+// largePartsOf returns the targets of the workflows in an adoption, the request that hands a job to a new manager.
+// These parts may be large, so they are sent ahead.
 func largePartsOf(adoption wire.Message) (targets []wire.Message) {
 	shares := adoption.(*protocol.Adopt).Shares
 	for i := range shares {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// queuePollInterval is how long a start waits before it calls a datacenter without room again, unless something
-	// changes earlier.
+	// queuePollInterval is how long a start (see starter) waits before it again calls a datacenter that had no free
+	// cores, unless something changes earlier.
 	queuePollInterval = time.Second
 	// maxUnanswered is how long the gate keeps calling a manager that is alive but does not respond to dispatches.
 	// Later jobs may be blocked meanwhile. After this time the manager's address is probably wrong, or behind a
@@ -28,7 +28,7 @@ const (
 // datacenters for their splits: how they divide the load over their workers. It reports all of that to the job, as
 // events.
 type starter struct {
-	*handle
+	*handle    // the job, as tasks outside its state machine use it
 	start      *job.Start
 	queued     *queue.Start
 	wake       core.Signal
@@ -120,7 +120,8 @@ func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 	return nil, job.ErrNotActive
 }
 
-// awaitTurn returns true when the start has its turn, or false when the job will start no further workflow.
+// awaitTurn returns true when the queue lets the start request cores, or false when the job will start no further
+// workflow.
 func (s *starter) awaitTurn() bool {
 	for s.isActive() {
 		s.mu.Lock()
@@ -134,8 +135,9 @@ func (s *starter) awaitTurn() bool {
 	return false
 }
 
-// wait reports why the start waits, and waits until that may have changed. If the job's queue is full, the next call
-// reports it.
+// wait reports to the job the start's position in the queue and why it waits, and then waits until that may have
+// changed. missing says that a datacenter is absent or too small. If the job's event queue is full, the report is
+// dropped, and the next call sends another.
 func (s *starter) wait(place uint32, why string, missing bool) {
 	s.send(job.Queued{Start: s.start, Place: place, Why: why, Missing: missing}, nil)
 	s.sleep(s.life, s.wake, queuePollInterval)
@@ -147,7 +149,9 @@ func (s *starter) dispatch(datacenter string, request *protocol.Dispatch) (*prot
 	if !accepts {
 		return nil, errNoManager
 	}
-	if request.Manager == 0 { // The request has no heartbeat by which the manager could read the job's clock.
+	// The job knew of no manager when it made the request. So the request refers to none of the manager's heartbeats,
+	// which the manager needs to read the job's clock.
+	if request.Manager == 0 {
 		return nil, errNewManager
 	}
 	x, _ := s.managerOf(datacenter)
@@ -172,7 +176,7 @@ func (s *starter) dispatch(datacenter string, request *protocol.Dispatch) (*prot
 	return &split, err
 }
 
-// mayReturn reports whether a datacenter's manager has not found the restarted gate yet.
+// mayReturn reports whether this gate has restarted so recently that a datacenter's manager may still register again.
 func (s *starter) mayReturn(datacenter string) bool {
 	_, known := s.managerOf(datacenter)
 	return !known && s.restoredAt > 0 && s.env.Now().Sub(s.restoredAt) < returnWithin

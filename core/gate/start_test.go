@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// The manager's machine may have too little CPU time to respond in time, or the network may fail in one direction. The
-// job must not lose a datacenter.
+// A manager that sends heartbeats may still fail to respond to dispatches, the gate's requests to start a workflow: it
+// may be short of CPU time, or the network may fail in one direction. The job must then not lose that datacenter.
 func TestADatacenterThatSendsHeartbeatsIsNotGivenUp(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		lives := check.Draw(r, "its manager sends heartbeats", true, false)
@@ -36,7 +36,7 @@ func TestADatacenterThatSendsHeartbeatsIsNotGivenUp(t *testing.T) {
 	})
 }
 
-func TestAJobThatADatacenterRefusesForGoodDoesNotWaitForIt(t *testing.T) {
+func TestAJobFailsAtOnceIfADatacenterRefusesItPermanently(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			s.refusal = rpc.Errorf(rpc.NotPermitted, "not by this gate")
@@ -62,7 +62,7 @@ func TestAResultSaysWhetherADatacenterRefusedTheJobAsInvalid(t *testing.T) {
 	})
 }
 
-// A firewall may let the manager call the gate, but not the gate the manager.
+// A firewall may allow calls from the manager to the gate, but block calls from the gate to the manager.
 func TestAJobSaysWhyItWaitsForADatacenterThatSendsHeartbeats(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(c *Config) { c.DispatchTimeout, c.Retention = time.Second, time.Minute }, func(s *stage) {
@@ -79,7 +79,8 @@ func TestAJobSaysWhyItWaitsForADatacenterThatSendsHeartbeats(t *testing.T) {
 	})
 }
 
-// The manager may have allocated cores, and keeps them for the job: a job that overtook it would wait for them in vain.
+// Although its response is lost, the manager may have allocated cores for the first job. If a job with a higher
+// priority went ahead of that job, it would wait for those cores in vain.
 func TestAJobWhoseDispatchIsNotAnsweredIsNotOvertaken(t *testing.T) {
 	for _, c := range []struct {
 		name    string

@@ -14,7 +14,7 @@ import (
 )
 
 // stopBook has the cancellations, called orders (stops.Order), that this gate has received, until a ledger is known to
-// have them. It is kept when the gate gains or loses leadership. See package stops.
+// have them. The book is kept when the gate gains or loses leadership. See package stops.
 type stopBook struct {
 	signer  core.Endpoint // the gate's endpoint, which signs orders; never changed
 	mu      sync.Mutex    //simvet:allow leaf lock: nothing waits or yields under it
@@ -66,7 +66,8 @@ func (c *Config) orderOf(in *protocol.Cancel, peer *core.Peer) stops.Order {
 	}
 }
 
-// stopOwner converts the owner of a job to the form that stops.Order.Binds takes.
+// stopOwner converts the owner of a job to the form that stops.Order.Binds takes, which decides whether an order
+// applies to the job.
 func (c *Config) stopOwner(o owner) *stops.Owner {
 	return &stops.Owner{Client: o.client, Group: c.groupOf(o)}
 }
@@ -87,8 +88,8 @@ func (g *Gate) cancel(from core.Address, in *protocol.Cancel, r rpc.Responder) {
 	r.Fail(refusal)
 }
 
-// exchangeStops takes the orders of a manager, and responds with the gate's own orders. It needs neither lease nor
-// ledger.
+// exchangeStops takes the orders of a manager, and responds with the gate's own orders. It also stores the manager's
+// interim totals (see answerStatus). It needs neither lease nor ledger.
 func (g *Gate) exchangeStops(_ core.Address, in *stops.Request, r rpc.Responder) {
 	for i := range in.Interim {
 		if !g.interim.Put(&in.Interim[i], g.env.Now()) {
@@ -123,8 +124,9 @@ func (g *Gate) answerStatus(_ core.Address, in *protocol.StatusRequest, r rpc.Re
 	r.Reply(&protocol.JobStatus{Interim: sums, StandsBy: detailOf(g.election.standsBy())})
 }
 
-// obey cancels the job of each order whose client may cancel it. It returns the settled orders: they are stored in the
-// ledger, or cancel nothing. If a job's event queue is full, its order stays unsettled and is retried later.
+// obey cancels the job of each order whose client may cancel it. It returns the settled orders, which are the orders
+// that are stored in the ledger or cancel nothing. If a job's event queue is full, its order stays unsettled and is
+// retried later.
 func (t *term) obey(orders *stops.List) (settled *stops.List) {
 	return orders.Without(func(o stops.Order) bool {
 		d := t.find(o.Job)

@@ -13,6 +13,8 @@ type rightsByClient map[string]Rights
 
 func (p rightsByClient) Rights(client string) Rights { return p[client] }
 
+// A stop order is a cancellation that managers hold until a gate has stored it. Order.Binds must agree with the gate's
+// own permission check, for each sharing setting, owner of the job, and client.
 func TestAStopOrderAppliesExactlyToTheJobsThatItsClientMayCancel(t *testing.T) {
 	teams := rightsByClient{"ann": {Group: "shop"}, "bob": {Group: "shop"}, "eve": {Group: "ads"}, "op": {All: true}}
 	for _, c := range []Config{{}, {SharedJobs: ShareLook}, {SharedJobs: ShareCancel}, {Policy: teams}} {

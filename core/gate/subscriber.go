@@ -14,7 +14,7 @@ import (
 
 const (
 	maxSubscribers   = 1024                  // subscribers of one job at a time
-	maxIdle          = 64                    // subscribers that have all pushes of a job that has ended
+	maxIdle          = 64                    // subscribers of an ended job that have already received all its pushes
 	maxBatch         = 64                    // pushes in one call
 	shortPushTimeout = 10 * time.Millisecond // the timeout of a first attempt, in a rare branch
 )
@@ -22,15 +22,15 @@ const (
 var errNothingTaken = errors.New("the client took none of the pushes")
 
 // subscriber is the task that sends one job's pushes to one client, in order, each batch after the previous batch was
-// acknowledged. It ends when its client does not respond: the log keeps what the client missed, and a new subscription
-// starts a new subscriber.
+// acknowledged. It ends when its client does not respond: the job's log of pushes keeps what the client missed, and a
+// new subscription starts a new subscriber.
 type subscriber struct {
-	h *handle
+	h *handle // the job
 	*subscription
 }
 
-// subscribe starts, or moves, the subscription of a client that has the pushes up to after. Called under the job's
-// lock.
+// subscribe starts the subscription of a client that has the pushes up to number after, or moves its existing
+// subscription to that position. The caller holds the job's lock.
 func subscribe(h *handle, client core.Address, after uint64) error {
 	after = min(after, h.job.Accounting().Pushes.Last())
 	for _, s := range h.feed.subscriptions {
@@ -101,7 +101,8 @@ func (s subscriber) run() {
 	}
 }
 
-// next returns the next batch, or nil when there is nothing to send.
+// next returns the next batch, or nil when there is nothing to send. epoch counts how often the client has subscribed
+// again.
 func (s subscriber) next() (_ *pushlog.Batch, epoch uint64, dropped bool) {
 	h := s.h
 	h.lock.Lock()
@@ -118,7 +119,8 @@ func (s subscriber) next() (_ *pushlog.Batch, epoch uint64, dropped bool) {
 	return core.Publish(h.env, &batch), s.epoch, false
 }
 
-// send makes the call. A client that takes only a part says so in its response, and gets the rest again.
+// send sends a batch, and returns the number of the last push that the client has taken. A client that takes only a
+// part says so in its response, and gets the rest again.
 func (s subscriber) send(batch *pushlog.Batch, timeout time.Duration) (through uint64, err error) {
 	ctx, cancel := rpc.WithTimeout(s.h.env, s.h.life, timeout)
 	defer cancel()
@@ -129,7 +131,7 @@ func (s subscriber) send(batch *pushlog.Batch, timeout time.Duration) (through u
 	return min(taken.Through, batch.Last), err
 }
 
-// change changes the subscription, unless the client has subscribed again meanwhile.
+// change calls f under the job's lock to change the subscription, unless the client has subscribed again since epoch.
 func (s subscriber) change(epoch uint64, f func()) (changed bool) {
 	s.h.lock.Lock()
 	defer s.h.lock.Unlock()
@@ -137,7 +139,8 @@ func (s subscriber) change(epoch uint64, f func()) (changed bool) {
 		return false
 	}
 	f()
-	if s.h.view.Load().Stage == job.Kept { // the driver may be waiting for this subscriber before it forgets the job
+	// The job has ended, and the task that drives it may be waiting for this subscriber before it forgets the job.
+	if s.h.view.Load().Stage == job.Kept {
 		s.h.signal.Notify()
 	}
 	return true

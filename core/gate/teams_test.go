@@ -28,7 +28,9 @@ func (membership) GroupRights(group string) (Rights, bool) {
 	return Rights{Group: group, Rate: map[string]uint32{"shop": 20}[group]}, true
 }
 
-// withTeams calls f with a gate whose teams are shop (tom, ann) and ads (eva), and a way to submit a job.
+// withTeams calls f with a gate whose teams are shop (tom, ann) and ads (eva), and with a function that submits a job
+// for a client, always under the same idempotency key. A term is the state of the gate while it leads, and a driver
+// runs one job.
 func withTeams(t *testing.T, f func(r *check.Run, g *term, policy membership, submit func(client string) *driver)) {
 	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 		policy := membership{"tom": "shop", "ann": "shop", "eva": "ads"}

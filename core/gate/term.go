@@ -23,10 +23,10 @@ import (
 // lost the lease.
 type term struct {
 	services
-	life   context.Context // ends at the shutdown request, and with ctx
+	life   context.Context // ends when the gate is asked to shut down, or when the term is cancelled
 	cancel context.CancelFunc
-	rules  *rules
-	stops  *stopBook             // points to Gate.stops
+	rules  *rules                // the term's invariants; nil in production
+	stops  *stopBook             // the cancellations that the ledger may lack; points to Gate.stops
 	upkeep core.Signal           // wakes the task that runs keepUp
 	begun  atomic.Bool           // the jobs are restored, and the term serves requests
 	failed atomic.Pointer[error] // the error that has ended the term
@@ -34,17 +34,17 @@ type term struct {
 	unreadable map[string]*unreadable // by job id; does not change once the term has begun
 
 	// Guarded by mu.
-	jobs      map[string]*driver
-	order     []*driver // the jobs by acceptance
-	accepted  uint64    // number of jobs accepted so far
-	leaving   bool      // the gate is shutting down, and accepts no new jobs
-	keys      keys
+	jobs      map[string]*driver // a driver is the task that runs one job
+	order     []*driver          // the jobs by acceptance
+	accepted  uint64             // number of jobs accepted so far
+	leaving   bool               // the gate is shutting down, and accepts no new jobs
+	keys      keys               // the idempotency keys of submissions
 	inbound   backpressure.Gauge // the backpressure level of the jobs' queues
-	nextTries nextTries
+	nextTries nextTries          // when the clients of refused submissions were told to try again
 }
 
-// unreadable is a job in the ledger that this version of the gate cannot read. Another version may be able to, and
-// continues the job when it leads. Until then the job's managers and workers keep what they have measured.
+// unreadable is a job in the ledger that this version of the gate cannot read. A gate of another version may be able to
+// read it, and continues the job when it leads. Until then the job's managers and workers keep what they have measured.
 type unreadable struct {
 	refusal error // the response to clients' requests about the job
 	owner   owner
@@ -125,7 +125,7 @@ func (t *term) jobConfig(plan *job.Plan) job.Config {
 	return config
 }
 
-// add gives a driver its job, and keeps it. Called under the lock.
+// add attaches a job to its driver, and adds the driver to the term. Called under the lock.
 func (t *term) add(d *driver, j *job.Job) {
 	d.job = j
 	d.stopStored.Store(j.View().Stage >= job.Stopping)
@@ -222,8 +222,8 @@ func (t *term) keepUp() {
 	}
 }
 
-// trimLogs halves the largest push logs until all together are within their budget. Clients that have not read the
-// dropped pushes get their counts as a gap.
+// trimLogs halves the largest push logs until all together are within their budget. A client that has not read the
+// dropped pushes gets a gap instead: one message with their summed counts.
 func (t *term) trimLogs() {
 	if t.budgets.logs.fill() <= 1 {
 		return

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// parallel submits a job with workflows that have as many cores as given. The datacenter has four.
+// parallel submits a job with one workflow for each given number of cores, and returns its ID. The datacenter has four
+// cores.
 func (s *stage) parallel(cores ...uint32) string {
 	return s.submit("k", func(spec *protocol.JobSpec) {
 		w := spec.Workflows[0]
@@ -26,7 +27,7 @@ func (s *stage) parallel(cores ...uint32) string {
 func TestWorkflowsThatDoNotWaitForEachOtherStartTogether(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
-			s.observe = func(any) { s.full = len(s.dispatched) >= 2 }
+			s.observe = func(any) { s.full = len(s.dispatched) >= 2 } // The datacenter refuses the third.
 			job := s.parallel(1, 2, 1)
 			s.observe = nil
 			require.Equal(r, "b", s.dispatched[0].Workflow.Name, "it needs cores of its own")

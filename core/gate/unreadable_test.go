@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// restartWith restarts the gate with another value of a record, and returns the previous value.
+// restartWith restarts the gate after it has replaced the value of a record in the gate's ledger. It returns the
+// previous value.
 func (s *stage) restartWith(disk *memory.Disk, record, value string) (before string) {
 	s.gate.Crash()
 	before = disk.Records()[record]
@@ -28,7 +29,8 @@ func (s *stage) restartWith(disk *memory.Disk, record, value string) (before str
 	return before
 }
 
-// During an upgrade, a gate of an older version may lead for a while.
+// During an upgrade, a gate of an older version may lead for a while. If it cannot read a job's record, it must not
+// acknowledge the job's entries and results, so that their senders keep them for a gate that can.
 func TestWhatAJobDidIsKeptForAGateThatCanReadIt(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -40,7 +42,7 @@ func TestWhatAJobDidIsKeptForAGateThatCanReadIt(t *testing.T) {
 			require.Equal(r, term, s.register(7).Term, "otherwise the manager forgets its jobs")
 
 			s.marks = nil
-			s.say(s.closeOf(job, "wf").Stream, 1, 0, 3)
+			s.say(s.closeOf(job, "wf").Stream, 1, 0, 3) // the worker sends entry 1, with 3 requests
 			s.sleep(time.Second)
 			require.Empty(r, s.marks, "the worker would drop its entries")
 			_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, "wf"))

@@ -18,6 +18,9 @@ import (
 )
 
 // A queued workflow also polls its datacenters every second, which would hide a missing notification.
+//
+// The tests of this file use the stage of node_test.go: a gate, and a scripted peer that acts as manager and client.
+// s.register(7) registers the manager with the boot ID 7, and s.say sends one entry of a worker's statistics.
 func TestAWaitingJobStartsAsSoonAsItCan(t *testing.T) {
 	beat := func(s *stage, cores, free uint32) {
 		in := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7, Cores: cores, Free: free}
@@ -25,8 +28,8 @@ func TestAWaitingJobStartsAsSoonAsItCan(t *testing.T) {
 	}
 	var first string
 	for name, c := range map[string]struct {
-		block, free func(s *stage)
-		why         string
+		block, free func(s *stage) // block sets up what the job waits for, and free ends that wait
+		why         string         // a part of the job's status message while it waits
 	}{
 		"its manager registers": {func(*stage) {}, func(s *stage) { s.register(7) }, "which has no manager"},
 		"a worker joins": {func(s *stage) {
@@ -92,6 +95,7 @@ func TestOnlyDispatchesWithoutAResponseInARowCountTowardsGivingUp(t *testing.T) 
 	})
 }
 
+// A manager's backpressure level applies to its jobs at once. It expires if the manager is silent or is replaced.
 func TestALevelAppliesAtOnceAndExpiresWithItsManager(t *testing.T) {
 	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
@@ -152,6 +156,8 @@ func TestARelayIsSplitByJobAndItsHintsCloseWindowsAtOnce(t *testing.T) {
 	})
 }
 
+// A mark (the acknowledgement of entries) waits for the next periodic checkpoint of the ledger. A client's request,
+// such as a cancellation, is committed at once.
 func TestMarksWaitForTheIntervalOfCheckpointsAndRequestsDoNot(t *testing.T) {
 	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 		job := s.job().Job
@@ -180,7 +186,7 @@ func TestMarksWaitForTheIntervalOfCheckpointsAndRequestsDoNot(t *testing.T) {
 
 // A client that subscribes again from an earlier push gets those pushes at once. A client that names a push number
 // beyond the newest push still gets the next push.
-func TestASubscriptionThatIsMovedBackIsServedAtOnceAndOneAheadMissesNothing(t *testing.T) {
+func TestASubscriptionFromAnEarlierOrAFuturePushMissesNothing(t *testing.T) {
 	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
 		s.subscribe(job)
@@ -222,6 +228,7 @@ func TestOnlyPushesThatFailInARowEndASubscription(t *testing.T) {
 	}, "gate/one-push-a-call")
 }
 
+// A job with CancelUnattended is cancelled when no client has been in contact for that long.
 func TestEachContactOfAClientKeepsAJobAttended(t *testing.T) {
 	in := submission("k")
 	in.CancelUnattended, in.Spec.Workflows[0].Plan.Duration = 3*time.Second, time.Minute
@@ -283,6 +290,7 @@ func TestAGateThatShutsDownWaitsForJobsAndThenForClients(t *testing.T) {
 	})
 }
 
+// To adopt a job, a new manager takes it over from the previous manager of its datacenter.
 func TestAManagerAdoptsAJobOnceHoweverOftenItRegisters(t *testing.T) {
 	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
@@ -300,6 +308,8 @@ func TestAManagerAdoptsAJobOnceHoweverOftenItRegisters(t *testing.T) {
 	})
 }
 
+// GateHello.Earlier tells a new manager for how long the previous manager may still respond to workers. The gate must
+// still know that time after its own restart.
 func TestANewManagerLearnsHowLongItsPredecessorMayRespondAfterAGateRestart(t *testing.T) {
 	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 		registerAt := func(place string, boot uint64) protocol.GateHello {
@@ -329,6 +339,7 @@ func TestANewManagerLearnsHowLongItsPredecessorMayRespondAfterAGateRestart(t *te
 	})
 }
 
+// The gate stores the idempotency key of each submission for Config.KeyMemory.
 func TestKeysLeaveTheLedgerWhenTheyExpire(t *testing.T) {
 	change := func(c *Config) { c.Retention, c.KeyMemory = time.Second, 10*time.Second }
 	for name, expire := range map[string]func(s *stage, second string){
@@ -347,6 +358,8 @@ func TestKeysLeaveTheLedgerWhenTheyExpire(t *testing.T) {
 	}
 }
 
+// Only one job at a time may send load to a target. After a restart of the gate, a running job still holds its target,
+// and a queued job does not.
 func TestARestoredJobKeepsItsTargetOnlyIfItHasBegun(t *testing.T) {
 	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.job()
@@ -366,8 +379,9 @@ func TestARestoredJobKeepsItsTargetOnlyIfItHasBegun(t *testing.T) {
 	})
 }
 
+// A job that has its cores in one datacenter and waits for a second datacenter stays ahead of a more urgent job.
 // Otherwise two jobs could each hold the cores that the other job waits for.
-func TestAStartThatHasCoresIsNotOvertakenWhileItWaitsForMore(t *testing.T) {
+func TestAJobThatHasCoresIsNotOvertakenWhileItWaitsForMore(t *testing.T) {
 	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.register(7)
 		far := new(hello("far", 7))

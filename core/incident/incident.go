@@ -34,6 +34,9 @@ type Record struct {
 	Durable bool   `json:"durable,omitempty" jsonschema:"the gate has a ledger"`
 	Lease   Millis `json:"lease_ms,omitempty" jsonschema:"of gates that share their ledger"`
 
+	// These are the job's settings; see protocol.JobSpec. ResultWait is the wait for other datacenters after the first
+	// result. Stuck is how long load may make no progress. Extensions is how often the deadline may be extended, and
+	// Extension the length of the first extension.
 	Deadline    Millis `json:"deadline_ms"`
 	ResultWait  Millis `json:"result_wait_ms"`
 	Stuck       Millis `json:"stuck_ms"`
@@ -102,8 +105,8 @@ type Datacenter struct {
 	Workers     uint32 `json:"workers"`
 	Cores       uint32 `json:"cores" jsonschema:"of all workers"`
 	Heartbeat   Millis `json:"heartbeat_ms"`
-	Dead        Millis `json:"dead_ms"`
-	Grace       Millis `json:"grace_ms"`
+	Dead        Millis `json:"dead_ms"`  // a silent worker counts as dead after this time
+	Grace       Millis `json:"grace_ms"` // added to Dead before a worker's attempts are given up
 	GateTimeout Millis `json:"gate_timeout_ms"`
 }
 
@@ -136,7 +139,7 @@ const (
 	WorkerCutOff     Kind = "worker cut off"   // it got no responses, has stopped its load, and is back
 	WorkerReturned   Kind = "worker returned"  // it was lost, but has reported its counts
 	SuccessorOpened  Kind = "successor opened"
-	Throttle         Kind = "THROTTLE"
+	Throttle         Kind = "THROTTLE" // this and the next two: the backpressure levels
 	Batch            Kind = "BATCH"
 	Reject           Kind = "REJECT"
 	Cancelled        Kind = "cancelled"

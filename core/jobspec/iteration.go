@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// checkIteration checks the steps and the data file of a workflow, if it has them.
+// checkIteration checks the steps and the data file of a workflow, if it has them. at is the workflow's path in the
+// job, for errors.
 func checkIteration(at string, w *protocol.WorkflowSpec) error {
 	iteration := w.Target.Iteration
 	if iteration == nil {
@@ -40,8 +41,8 @@ func checkIteration(at string, w *protocol.WorkflowSpec) error {
 	return nil
 }
 
-// CheckRows returns an error if a plan has more iterations than there are rows of a data file that do not repeat.
-// iteration may be nil.
+// CheckRows returns an error if each row of a data file may be used only once, and the plan has more iterations than
+// the file has rows. iteration may be nil.
 func CheckRows(plan load.Plan, iteration *load.Iteration) error {
 	if iteration == nil || plan.Closed && iteration.RowPerUser() {
 		return nil
@@ -54,7 +55,8 @@ func CheckRows(plan load.Plan, iteration *load.Iteration) error {
 
 func stepField(workflow string, i int) string { return fmt.Sprintf("%s.steps[%d]", workflow, i) }
 
-// checkIteration refuses a placeholder in the requests of workflow i that will have no value.
+// checkIteration refuses a placeholder in the requests of workflow i that will have no value. The receiver knows which
+// workflows complete before workflow i, and so can provide values to it.
 func (o *order) checkIteration(i int, iteration *load.Iteration) error {
 	for n, v := range iteration.Defined {
 		before := load.Iteration{

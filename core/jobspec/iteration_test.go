@@ -42,6 +42,7 @@ func TestRowsThatDoNotRepeatMustSufficeForThePlan(t *testing.T) {
 	}
 }
 
+// Later workflows can use the counts sent, ok and failed of any workflow, without declaring them under "provide".
 func TestEveryWorkflowProvidesItsThreeCounts(t *testing.T) {
 	for name, want := range map[string]bool{"sent": true, "ok": true, "failed": true, "token": false, "": false} {
 		require.Equal(t, want, jobspec.CountedValue(name), name)

@@ -66,12 +66,14 @@ func TestJobsWithinTheBoundsAreValid(t *testing.T) {
 	}
 }
 
+// mistake is a change that makes a valid job invalid, with the beginning of the expected error.
 type mistake struct {
 	change func(*protocol.JobSpec)
 	want   string
 }
 
-var ofTheJob = []mistake{
+// jobMistakes are mistakes in the settings of the job as a whole.
+var jobMistakes = []mistake{
 	{func(s *protocol.JobSpec) { s.Name = "" }, "name: missing: must be 1 to 128 bytes"},
 	{func(s *protocol.JobSpec) { s.Name = strings.Repeat("x", 129) }, "name: 129 bytes: must be 1 to 128"},
 	{func(s *protocol.JobSpec) { s.Datacenters[1] = "" }, "datacenters[1]: missing: must be 1 to 128 bytes"},
@@ -93,7 +95,8 @@ var ofTheJob = []mistake{
 		"windows.size: 1ns: must be 50ms to 1m0s"},
 }
 
-var ofAWorkflow = []mistake{
+// workflowMistakes are mistakes within a workflow.
+var workflowMistakes = []mistake{
 	{second(func(w *protocol.WorkflowSpec) { w.Name = "" }), "workflows[1].name: missing: must be 1 to 128 bytes"},
 	{second(func(w *protocol.WorkflowSpec) { w.Name = "wf0" }),
 		`workflows[1].name: "wf0": another workflow has that name`},
@@ -128,7 +131,8 @@ var ofAWorkflow = []mistake{
 	}, "workflows: the job is longer than 3145728 bytes: shorten the bodies or data files, or split the job"},
 }
 
-var ofTheOrder = []mistake{
+// dependencyMistakes are mistakes in how workflows wait for each other, or use each other's values.
+var dependencyMistakes = []mistake{
 	{second(func(w *protocol.WorkflowSpec) { w.After = []string{"no"} }),
 		`workflows[1].after[0]: "no": no workflow has that name`},
 	{second(func(w *protocol.WorkflowSpec) { w.After = make([]string, 65) }),
@@ -170,7 +174,7 @@ func second(change func(*protocol.WorkflowSpec)) func(*protocol.JobSpec) {
 }
 
 func TestEveryMistakeNamesItsField(t *testing.T) {
-	for _, c := range slices.Concat(ofTheJob, ofAWorkflow, ofTheOrder) {
+	for _, c := range slices.Concat(jobMistakes, workflowMistakes, dependencyMistakes) {
 		spec := chain(2)
 		c.change(&spec)
 		err := jobspec.Validate(&spec)

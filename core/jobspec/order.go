@@ -150,7 +150,7 @@ func (o *order) checkPlaceholders() error {
 // part is a part of a request that may have placeholders, with its key in a job file.
 type part struct {
 	key string
-	of  load.Target
+	of  load.Target // a request that has only this part
 }
 
 func partsOf(t *load.Target) []part {

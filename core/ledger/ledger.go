@@ -15,7 +15,8 @@
 //	                each stream's next entry and the windows that may still change; written when it has changed
 //	job/ID/push/N   push number N, written once
 //	job/ID/changed  exists once its load was changed
-//	key/KEY         an idempotency key whose job is forgotten; with certificates, a line break and the job follow KEY
+//	key/KEY         an idempotency key whose job is forgotten; if clients have certificates, KEY is followed by a
+//	                line break and the job's ID
 //
 // # What is stored before it is promised
 //
@@ -30,8 +31,8 @@
 //
 // # Bounds and expiry
 //
-// A job has as many pushes here as in the gate's memory, whose budget bounds both. All records of a job are deleted
-// when the gate forgets it, and its key when that expires.
+// The ledger has the same pushes of a job as the gate's memory, so the gate's memory budget bounds both. All records of
+// a job are deleted when the gate forgets the job. Its idempotency key is deleted when the key expires.
 //
 // # Several gates
 //
@@ -40,9 +41,9 @@
 //
 //   - When clocks drift, or the lease ends early or late, two gates may both believe that they lead. Only the one with
 //     the greater token can commit, so only that one can promise anything. The other ends its term with ErrFenced.
-//   - When the holder pauses, the lease ends meanwhile and another gate claims the ledger. The old holder does not know
-//     that when it continues. It can repeat what it had promised before, and its successor has that, too. Whatever it
-//     responds now waits for a commit, also if there is nothing to write.
+//   - When the holder pauses, the lease ends meanwhile and another gate claims the ledger. The previous holder does not
+//     know that when it continues. It can repeat what it had promised before, which its successor knows, too. Every new
+//     response waits for a commit, even if there is nothing to write, and that commit fails.
 //   - When the ledger is down, nobody can take the lease. The holder stops leading before its lease can have ended, by
 //     its own monotonic clock, and managers and clients wait. Load continues for as long as managers let it run.
 //
@@ -91,7 +92,7 @@ type Shared interface {
 // Candidate is a process that may lead.
 type Candidate struct {
 	ID      uint64 // random, chosen when the process starts; unique among processes
-	Address string // where others reach it; only for people
+	Address string // where others reach it; used only in messages for people
 }
 
 // Change sets the value of a key, or deletes the key.

@@ -76,8 +76,8 @@ func (p Plan) Changed() bool { return len(p.Changes) > 0 }
 // Paused reports whether the last change is a pause.
 func (p Plan) Paused() bool { return p.Changed() && p.Changes[len(p.Changes)-1].Action == Pause }
 
-// MaxBefore returns the maximum position, counted in arrivals, that a worker has reached before an elapsed time, if it
-// is only known to follow the first n changes. It may not have learned of a pause, for example.
+// MaxBefore returns the highest number of arrivals that a worker can have reached before an elapsed time, if it is only
+// known to follow the first n changes. It may not have learned of a pause, for example.
 func (p Plan) MaxBefore(n int, elapsed time.Duration) uint64 {
 	s, end := newSchedule(p), min(elapsed, p.Duration)
 	if len(s.pieces) == 0 || end <= 0 {
@@ -110,12 +110,13 @@ func (p Plan) afterPause(elapsed time.Duration) time.Duration {
 // source.
 type piece struct {
 	begins  time.Duration
-	source  *schedule // the schedule of a plan without changes and shares; nil in a pause
+	source  *schedule // the schedule of the whole plan at the piece's rate, without changes; nil in a pause
 	before  uint64    // arrivals of the whole plan before the piece begins
 	skipped uint64    // arrivals of source before the piece begins
 }
 
-// piecesOf returns the pieces of an open plan: one before its first change, and one after each change.
+// piecesOf returns the pieces of an open plan (a plan with a rate, not with users): one before its first change, and
+// one after each change.
 func piecesOf(p Plan) []piece {
 	changes := p.Changes
 	p.Changes, p.Shares = nil, nil
@@ -134,7 +135,8 @@ func piecesOf(p Plan) []piece {
 	return pieces
 }
 
-// whole counts the whole plan's arrivals in [0, end), as if p were the last piece. end must be at least p.begins.
+// whole counts the arrivals in [0, end) of the whole plan, of which a worker runs only a share, as if p were the last
+// piece. end must be at least p.begins.
 func (p *piece) whole(end time.Duration) uint64 {
 	if p.source == nil {
 		return p.before

@@ -90,7 +90,8 @@ type announced struct {
 	load.Change
 }
 
-// playChanges returns the planned instants of the requests that an engine sends.
+// playChanges runs a load engine that learns of the changes at their announced times, and returns the planned instants
+// of the requests that it sends.
 func playChanges(t *testing.T, plan load.Plan, changes ...announced) (planned []time.Duration) {
 	t.Helper()
 	w, a := newWorld(1), assignment(1, time.Second)
@@ -131,7 +132,9 @@ func TestAnEngineFollowsChanges(t *testing.T) {
 		"a pause":             {open, []announced{{s, pause}, {5 * s, resume}}, seconds(0, 1, 2, 6, 7)},
 		"a pause to the end":  {open, []announced{{s, pause}}, seconds(0, 1, 2)},
 		"a rate ends a pause": {open, []announced{{s, pause}, {5 * s, faster}}, seconds(0, 1, 2, 6, 6.5, 7, 7.5)},
-		"late, it waits":      {open, []announced{{3500 * ms, pause}, {5 * s, resume}}, seconds(0, 1, 2, 3, 7)},
+		// In the next two cases, the engine learns of a change after its time. It then waits to make up for a request
+		// that it has sent in excess, or skips the requests that it has missed.
+		"late, it waits": {open, []announced{{3500 * ms, pause}, {5 * s, resume}}, seconds(0, 1, 2, 3, 7)},
 		"late, it skips": {
 			open, []announced{{s, pause}, {5 * s, resume}, {6800 * ms, faster}}, seconds(0, 1, 2, 6, 7, 7.5),
 		},

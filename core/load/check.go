@@ -82,6 +82,7 @@ func (k Check) Failure() string {
 	return part + "no " + shortened(k.Name, 30) + " with " + k.shown(30)
 }
 
+// shown returns Want for a failure message, in about limit bytes.
 func (k Check) shown(limit int) string {
 	if k.Kind == CheckStatus {
 		return shortened(k.Want, limit)
@@ -89,7 +90,8 @@ func (k Check) shown(limit int) string {
 	return strconv.Quote(shortened(k.Want, limit/2)) // half the limit, since quoting may lengthen the text
 }
 
-// shortened returns the start and the end of a text, so that texts that differ in either stay different.
+// shortened returns a text in at most limit bytes. It removes the middle of a long text, so that texts that differ at
+// their start or at their end stay different.
 func shortened(s string, limit int) string {
 	s = strings.ToValidUTF8(strings.Map(printable, s), "?")
 	if len(s) <= limit {
@@ -100,7 +102,7 @@ func shortened(s string, limit int) string {
 	return strings.ToValidUTF8(s[:limit-end-len(dots)], "") + dots + strings.ToValidUTF8(s[len(s)-end:], "")
 }
 
-// validateChecks refuses checks that no response can be compared with.
+// validateChecks refuses invalid checks and duplicates. Placeholders are replaced by a dummy value for the validation.
 func (t Target) validateChecks() error {
 	if len(t.Checks) > MaxChecks {
 		return invalid("checks", len(t.Checks), "at most 16")

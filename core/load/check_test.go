@@ -42,7 +42,7 @@ func TestChecksThatNoResponseCanMeetAreRefused(t *testing.T) {
 }
 
 // Each check has its own failure text, which is short enough for results to show it in full.
-func TestTheFailureOfACheckFitsIntoACause(t *testing.T) {
+func TestTheFailureTextOfACheckIsShortAndDistinct(t *testing.T) {
 	long := strings.Repeat("\"\x01ä", 300)
 	for kind := CheckStatus; kind <= CheckTime; kind++ {
 		for _, want := range []string{"", "200", long} {

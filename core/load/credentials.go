@@ -7,7 +7,8 @@ import (
 )
 
 // HasCredentials reports whether the target contains a secret: a declared secret, the key of a client certificate, or a
-// value that is a credential by its name or form. A large data file is not a part of the target.
+// value that is a credential by its name or form. The rows of a large data file do not count, because the target has
+// only the file's path.
 func (t Target) HasCredentials() bool {
 	isInText := func(text string) bool { return len(redact.Find(text)) > 0 }
 	isInHeader := func(h Header) bool { return len(redact.FindInHeader(h.Name, h.Value)) > 0 }

@@ -17,11 +17,11 @@ import (
 type curve struct {
 	unit   uint64 // the area of one arrival: 2 * Rate.Per
 	stages []segment
-	total  uint128
-	ends   time.Duration
+	total  uint128       // the area of all stages
+	ends   time.Duration // the end of the last stage
 }
 
-// segment is a stage, with when it begins and the area before it.
+// segment is a stage, with its start time and the total area of the stages before it.
 type segment struct {
 	Stage
 	begins time.Duration
@@ -167,7 +167,7 @@ func (u uint128) mul(m uint64) (high, middle, low uint64) {
 	return high + carry, middle, low
 }
 
-// mulDivUp returns u * m / d, rounded up. It must be below 2^128.
+// mulDivUp returns u * m / d, rounded up. The result must be below 2^128.
 func (u uint128) mulDivUp(m, d uint64) uint128 {
 	high, middle, low := u.mul(m)
 	hi, rest := bits.Div64(high, middle, d)

@@ -16,7 +16,7 @@
 // Assignment.MaxInFlight outstanding requests is counted as not started. It never waits: otherwise a stalled target
 // would slow the arrivals down and so hide its stall.
 //
-// Every arrival of a plan is accounted for exactly once:
+// Every arrival of a plan is accounted for exactly once. An arrival is released when the engine begins to send it:
 //
 //	planned = released + not started + those beyond the position that a stopped attempt reached
 //	released = ok + failed + unknown + not sent (Outcome NotSent) + in flight
@@ -25,5 +25,5 @@
 // when the request ended, not when it was sent.
 //
 // It is not guaranteed that a request is sent at its planned instant (the send lag shows the delay), or that a burst
-// can be interrupted: Assignment.Gate and the context are checked before each burst.
+// can be interrupted: the context and the callback Assignment.Gate are checked only before each burst.
 package load

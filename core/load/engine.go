@@ -58,8 +58,9 @@ type Assignment struct {
 	// Provided is called once for each name in Target.Provide for which a response has a value. It may be called
 	// from any number of goroutines and must not wait. nil: values are not extracted.
 	Provided func(Value)
-	// Changes returns all changes of the Plan so far, for the Pacer or Crowd of the assignment. next is the position in
-	// the Plan from which the engine follows them. It is called like Gate. nil: the plan stays as it is.
+	// Changes returns all changes of the Plan so far. The assignment's Pacer (open plan) or Crowd (closed plan) calls
+	// it, under the same rules as Gate. next is the position in the Plan from which the engine follows the changes.
+	// nil: the plan stays as it is.
 	Changes func(next uint64) []Change
 	// Ahead is how many arrivals earlier attempts may have sent beyond the Plan, because they had not yet learned of a
 	// change that lowered the rate. This attempt adds Ahead to its arrival numbers, so that no number is used twice.

@@ -17,7 +17,8 @@ func TestRequestsInFlightAreBoundedByTheUsersOrTheAssignment(t *testing.T) {
 	require.Equal(t, 9, load.Assignment{MaxInFlight: 5, Plan: users(9, time.Second)}.InFlight())
 }
 
-func TestNothingIsReleasedAfterTheEndOrARefusal(t *testing.T) {
+// An engine asks MayRelease before it sends requests. Assignment.Gate is a callback that may refuse, not a gate node.
+func TestMayReleaseFailsAfterCancellationOrARefusal(t *testing.T) {
 	stopped, refused := errors.New("stopped"), errors.New("refused")
 	ended, end := context.WithCancelCause(t.Context())
 	end(stopped)

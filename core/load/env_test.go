@@ -55,11 +55,12 @@ func (w *world) Sleep(ctx context.Context, d time.Duration) error {
 	return context.Cause(ctx)
 }
 
-// log is a load.Recorder and a load.Tap that keeps every event.
+// log is a load.Tap, an observer of an engine, that keeps every event. Its method recorder returns a matching
+// load.Recorder.
 type log struct {
 	now        func() core.Instant
-	released   []core.Instant
-	recorded   int // released, according to the recorder
+	released   []core.Instant // when each arrival was released
+	recorded   int            // the number of released arrivals, according to the recorder
 	notStarted int
 	samples    []load.Sample
 	doneAt     []core.Instant

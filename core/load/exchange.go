@@ -9,8 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
-// MaxExchangeBody is how much of a body an engine keeps for an Exchange, in bytes. Recorders truncate the body further
-// after masking secrets, because a truncated secret would not be recognized.
+// MaxExchangeBody is how much of a body an engine keeps for an Exchange (a request and its response), in bytes. It is
+// more than a result shows: recorders mask secrets first and truncate afterwards, because they would not recognize a
+// truncated secret.
 const MaxExchangeBody = 64 << 10
 
 // WantsExchange implements ExchangeRecorder: the first failures of each step and cause are kept.
@@ -91,7 +92,7 @@ func (x *examples) add(of example) bool {
 	}
 }
 
-// mask returns the exchange without the values of the given secrets.
+// mask returns a copy of the exchange in which only the given secrets are masked.
 func (e *Exchange) mask(secrets *redact.Secrets) *Exchange {
 	if e == nil {
 		return nil
@@ -116,7 +117,7 @@ func (e *Exchange) messages() (request, response redact.Message) {
 		redact.Message{Status: int(e.Status), Headers: e.Answer.Headers, Body: beginning(e.Answer.Body)}
 }
 
-// hide returns the exchange without any credential.
+// hide returns the exchange without the given secrets, and without anything else that looks like a credential.
 func (e *Exchange) hide(secrets *redact.Secrets) stats.Exchange {
 	contentOf := func(whole stats.Content, m redact.Message) stats.Content {
 		return stats.Content{Headers: m.Headers, Body: m.Body, Cut: whole.Cut || len(whole.Body) > maxRedacted}

@@ -50,8 +50,8 @@ func (t Target) FillIteration(lookup func(name string) (string, bool)) (filled T
 }
 
 // FillStep is like Fill for the requests of an Iteration, and also fills their Checks and Provide. A name may be any
-// text, like the column titles of a data file. So nothing that looks like a placeholder is sent by mistake; write "${!"
-// to send a literal "${".
+// text, because the column titles of a data file are names. So anything that looks like a placeholder counts as one,
+// and is not sent by mistake; write "${!" to send a literal "${".
 func (t Target) FillStep(lookup func(name string) (Value, bool)) (filled Target, missing string) {
 	f := filler{parse: placeholderOfIteration, lookup: lookup}
 	f.request(&t)
@@ -166,7 +166,7 @@ func (f *filler) checks(written []Check) []Check {
 	return filled
 }
 
-// provides returns selections of values with their placeholders replaced.
+// provides returns the Provide entries, which select values from a response, with their placeholders replaced.
 func (f *filler) provides(written []Provide) []Provide {
 	if !slices.ContainsFunc(written, Provide.isTemplate) {
 		return written
@@ -191,8 +191,8 @@ func anyIsTemplate(texts ...string) bool {
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, "${") })
 }
 
-// ReadsWithValues reports whether the Checks or Provide of a request have placeholders or their escapes. Only an
-// Iteration replaces placeholders there.
+// ReadsWithValues reports whether the Checks or Provide of a request, which read its response, have placeholders or
+// their escapes. Only an Iteration replaces placeholders there.
 func (t *Target) ReadsWithValues() bool {
 	return slices.ContainsFunc(t.Checks, Check.isTemplate) || slices.ContainsFunc(t.Provide, Provide.isTemplate)
 }
@@ -227,8 +227,9 @@ func (f *filler) value(placeholder string) (Value, bool) {
 // whole is like fill, for a short text that must not be truncated.
 func (f *filler) whole(text string, at place) string { return f.fill(text, at, math.MaxInt) }
 
-// fill replaces the placeholders in a text. It stops when inserted values have made the text longer than limit: a text
-// that repeats a placeholder could become a thousand times as long.
+// fill replaces the placeholders in a text. at is the syntactic context, such as a URL or JSON, which encodes the
+// values. fill stops when inserted values have made the text longer than limit: a text that repeats a placeholder could
+// become a thousand times as long.
 func (f *filler) fill(text string, at place, limit int) string {
 	var out strings.Builder
 	write := func(part string) {
@@ -310,8 +311,8 @@ func (f *filler) unquoted(text string) string {
 	}
 }
 
-// placeholder parses the text between "${" and "}". An unknown form remains part of the name, which then has no
-// value, so that a typing error is reported instead of sent.
+// placeholder parses the text between "${" and "}". An unknown suffix after "|" remains part of the name, which then
+// has no value, so that a typing error is reported instead of sent.
 func placeholder(inside string) (name string, raw, valid bool) {
 	name, form, formed := strings.Cut(inside, "|")
 	if name == "" || strings.ContainsFunc(name, func(r rune) bool { return r != '.' && notInName(r) }) {

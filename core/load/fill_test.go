@@ -52,7 +52,9 @@ func TestInsertedValuesAreNotTakenForPlaceholders(t *testing.T) {
 	}
 }
 
-func TestValuesAreEncodedForTheirPlaceAlsoAfterUnchangedOnes(t *testing.T) {
+// A value is encoded for its place in the request (a URL's query, a JSON string), even if it follows a value that |raw
+// has inserted unencoded.
+func TestValuesAreEncodedEvenAfterRawValues(t *testing.T) {
 	values := map[string]string{"base": "http://127.0.0.1/search", "start": `"a`, "text": `a&b "c"`}
 	target := load.Target{URL: "${base|raw}?q=${text}", Body: []byte(`[${start|raw} ${text}"]`)}
 	filled, missing := target.Fill(func(name string) (string, bool) { return values[name], true })

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-func TestHostsMayHaveOtherAddresses(t *testing.T) {
+func TestResolveOverridesTheAddressOfAHostAndPort(t *testing.T) {
 	target := load.Target{Resolve: []string{"Shop.example:443:10.0.0.7", "a:80:[::1]"}}
 	for address, want := range map[string]string{
 		"shop.example:443": "10.0.0.7:443", "shop.example:80": "shop.example:80", "A:80": "[::1]:80",

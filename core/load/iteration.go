@@ -48,8 +48,8 @@ type Iteration struct {
 	// Defined are values that the iteration has from its start. Each may use earlier defined values, and any
 	// placeholder except the values of steps. A value that is exactly "${name}" keeps the JSON type of name.
 	Defined []Value
-	// RowPer says when a new row is taken in a closed plan: PerUser or PerIteration. The default, "", is PerUser if any
-	// step has Once set, and otherwise PerIteration.
+	// RowPer says when a new row is taken in a closed plan (a plan with virtual users, not an arrival rate): PerUser or
+	// PerIteration. The default, "", is PerUser if any step has Once set, and otherwise PerIteration.
 	RowPer string
 }
 
@@ -70,8 +70,8 @@ type Step struct {
 	// has its values. 0: it is not repeated.
 	Tries    uint32
 	TryPause time.Duration
-	// RenewOn has statuses, in the form of a CheckStatus. If a later step fails with one of them, the user repeats this
-	// step, and then the failed step. "": none.
+	// RenewOn has HTTP statuses, written as for a check of the kind CheckStatus. If a later step fails with one of
+	// these statuses, the user repeats this step, and then the failed step. "": none.
 	RenewOn string
 }
 

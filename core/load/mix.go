@@ -60,7 +60,7 @@ func (p Plan) Weight() (part, of uint64) {
 	return part, of
 }
 
-// mixed returns the plan of the whole workflow, over all workers, of which p is a part.
+// mixed returns the plan of p's whole workflow: it keeps the splits over workflows, and undoes the splits over workers.
 func (p Plan) mixed() Plan {
 	own := slices.IndexFunc(p.Shares, func(s Share) bool { return !s.Mixed })
 	if own >= 0 {
@@ -69,7 +69,7 @@ func (p Plan) mixed() Plan {
 	return p
 }
 
-// part returns how many of the first n arrivals belong to this part.
+// part returns how many of the first n arrivals belong to this share.
 func (s Share) part(n uint64) uint64 {
 	of, first, width := uint64(s.Of), uint64(s.First), uint64(s.Width)
 	switch {
@@ -86,7 +86,7 @@ func (s Share) part(n uint64) uint64 {
 	return n
 }
 
-// position returns the number that arrival i of this part has among the arrivals that were split.
+// position returns the index that arrival i of this share has among all arrivals before the split.
 func (s Share) position(i uint64) uint64 {
 	of, first, width := uint64(s.Of), uint64(s.First), uint64(s.Width)
 	switch {

@@ -6,20 +6,21 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// Pacer walks a plan's schedule. The schedule is absolute: what is due depends only on the clock, not on earlier calls,
-// so a late caller catches up in one burst and no arrival is lost. One task owns it.
+// Pacer tells an engine when the arrivals of a plan are due. The schedule is absolute: what is due depends only on the
+// clock, not on earlier calls, so a late caller catches up in one burst and no arrival is lost. Only one task may use a
+// Pacer.
 //
-// The exception is a change of the plan that the pacer learns of too late. The arrivals that the change adds in the
+// Arrivals are lost only if the pacer learns too late of a change of the plan. The arrivals that the change adds in the
 // past are skipped: a burst of them would be a load that nobody has asked for. If the pacer is ahead of the new plan,
 // it waits for the plan: no arrival is taken twice.
 type Pacer struct {
 	schedule *schedule
 	start    core.Instant
-	next     uint64
-	total    uint64
+	next     uint64 // index of the next arrival
+	total    uint64 // number of arrivals in the plan
 
 	of      *Assignment   // the assignment that is paced; it supplies Changes and Ahead
-	elapsed time.Duration // at the last call of Due
+	elapsed time.Duration // time since start at the last call of Due
 }
 
 // changeInterval is the longest that an engine waits before it looks for changes of its plan.

@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// place is the context in which values are inserted, while a text is read from start to end.
+// place is the syntactic context of a placeholder in a request, such as a JSON string or a URL's path. It decides how
+// the inserted value is escaped, and tracks the position while a text is read from start to end.
 type place interface {
 	skip(text string)          // processes text without placeholders
 	encode(value Value) string // encodes a value for the current position
@@ -57,6 +58,7 @@ type inText struct{}
 func (inText) skip(string)               {}
 func (inText) encode(value Value) string { return value.Value }
 
+// inForm is a URL-encoded form, in which values are percent-encoded.
 type inForm struct{}
 
 func (inForm) skip(string)               {}
@@ -222,6 +224,7 @@ func (p *inPath) skip(text string) {
 	}
 }
 
+// inSingleQuotes converts the content of a JSON string for use between single quotes.
 var inSingleQuotes = strings.NewReplacer(`\\`, `\\`, `\"`, `"`, `'`, `\'`)
 
 // encode turns a value outside of quotes into a quoted string, unless it is JSON or looks like a number.

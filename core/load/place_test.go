@@ -6,12 +6,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// awkward looks up the values of placeholders. The values have characters that XML, JSON or other formats must escape.
 func awkward(name string) (Value, bool) {
 	value, ok := map[string]string{"v": `a/b~<&"'.`, "n": " +12.50", "zip": "007", "end": "]]>"}[name]
 	return Value{Value: value}, ok
 }
 
-func TestValuesInABodyAreEncodedForTheirPlace(t *testing.T) {
+func TestPlaceholdersInABodyAreEscapedForTheSurroundingSyntax(t *testing.T) {
 	const part = "--b\r\nContent-Disposition: form-data; name=\""
 	for _, c := range []struct{ kind, body, want string }{
 		{"", `<a b="${v}">${v|raw}</a>`, `<a b="a/b~&lt;&amp;&#34;&#39;.">a/b~<&"'.</a>`},
@@ -38,7 +39,7 @@ func TestValuesInABodyAreEncodedForTheirPlace(t *testing.T) {
 	require.Equal(t, Value{Name: "price", Value: "12.50", JSON: true}, price)
 }
 
-func TestValuesInChecksAndSelectionsAreEncodedForTheirPlace(t *testing.T) {
+func TestPlaceholdersInChecksAndSelectorsAreEscapedForTheirSyntax(t *testing.T) {
 	written := Target{
 		Headers: []Header{{"Authorization", "Basic ann:${zip}"}},
 		Checks:  []Check{{Kind: CheckMatches, Want: "^${v}$"}, {Kind: CheckJSON, Name: "/${v}", Want: "${v}"}},

@@ -15,10 +15,9 @@ const (
 )
 
 // Plan is an open-model load: arrivals at a constant rate, or at a rate that changes in Stages, whether or not the
-// target keeps up. Arrival i of a whole plan is due when i arrivals' worth of load have passed, which is i / rate after
-// the start of a constant rate, rounded down to a nanosecond. The arrivals that are due before Duration belong to the
-// plan. Every method computes from i alone, in integers, so that nothing drifts and a plan can be started at any
-// position.
+// target keeps up. Arrival i of a whole plan is due when the integral of the rate reaches i. At a constant rate that is
+// i / rate after the start, rounded down to a nanosecond. The arrivals that are due before Duration belong to the plan.
+// Every method computes from i alone, in integers, so that nothing drifts and a plan can be started at any position.
 //
 // A Closed plan has users instead of a rate: each user sends its next request when its previous request has ended, so
 // that a slow target gets fewer requests. The position of a closed plan is the number of iterations that were started.
@@ -41,7 +40,7 @@ type Plan struct {
 	Closed     bool          // the Stages count users; the Rate is zero
 	Pause      time.Duration // each user's pause between two iterations, at most MaxUserPause
 	Spread     Spread        // the random spread of Pause, which is then the mean
-	Iterations uint32        // how many each user runs; 0: as many as the Duration allows
+	Iterations uint32        // the iterations of each user; 0: as many as the Duration allows
 
 	Changes []Change // made while the plan ran, in order; at most MaxChanges
 
@@ -54,9 +53,9 @@ type Plan struct {
 	Done string
 }
 
-// Share is one part of a split. Arrivals are distributed in rounds of Of: in each round, arrivals First to
-// First+Width-1 belong to this part. So the parts interleave, each has a steady rate in proportion to its width,
-// and an incomplete last round goes to the first parts.
+// Share is one part of a split. Arrivals are distributed in rounds, each of which has Of arrivals. In each round,
+// arrivals First to First+Width-1 belong to this part. So the parts interleave, each has a steady rate in proportion to
+// its width, and an incomplete last round goes to the first parts.
 type Share struct {
 	First, Width, Of uint32
 	// Mixed is set if the plan was split over workflows: see Plan.Mix. Then the part's arrivals are spread evenly over

@@ -35,6 +35,7 @@ func weights() *rapid.Generator[[]uint32] {
 	return rapid.SliceOfN(rapid.Uint32Range(1, 40), 1, 6)
 }
 
+// instants returns the planned time of each arrival.
 func instants(p load.Plan) []time.Duration {
 	all := make([]time.Duration, p.Arrivals())
 	for i := range all {
@@ -75,7 +76,7 @@ func TestArrivalsNeverDriftFromTheirRate(t *testing.T) {
 	})
 }
 
-func TestPositionCountsWhatIsPlannedUntilThen(t *testing.T) {
+func TestDueCountsTheArrivalsUpToATime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := smallPlans().Draw(t, "plan")
 		parts, err := p.Split(weights().Draw(t, "weights"))
@@ -96,7 +97,7 @@ func TestPositionCountsWhatIsPlannedUntilThen(t *testing.T) {
 	})
 }
 
-func TestPartsOfASplitAreExactlyThePlan(t *testing.T) {
+func TestSplitPartsTogetherHaveExactlyThePlansArrivals(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := smallPlans().Draw(t, "plan")
 		datacenters, err := p.Split(weights().Draw(t, "datacenters"))
@@ -164,7 +165,7 @@ func TestPlanOutOfBoundsNamesItsField(t *testing.T) {
 	}
 }
 
-func TestPlanThatIsValidHasArrivalsWithinIt(t *testing.T) {
+func TestValidPlanHasAllArrivalsWithinItsDuration(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		number := rapid.OneOf(rapid.Uint32(), rapid.Uint32Range(0, 4))
 		p := load.Plan{

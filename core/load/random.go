@@ -7,10 +7,10 @@ import (
 	"slices"
 )
 
-// random is a fixed number of points, each at an independent random place of [0, 2^64): the instants of a Poisson
+// random is a fixed number of points, each at an independent random position in [0, 2^64): the instants of a Poisson
 // process whose total is known. The points are not stored. Any point is found from the seed alone, by halving: how many
 // of an interval's points are in its first half is a binomial number, drawn from a generator that belongs to that
-// interval. So every part of a plan sees the same points.
+// interval. So all workers that share a plan compute the same points.
 //
 // The last path of halvings is cached, because neighboring points share most of it. Only one task may use a random.
 type random struct {
@@ -40,7 +40,8 @@ func (r *random) point(i uint64) uint64 {
 	return points[i-r.last().first]
 }
 
-// count returns for how many points before is true. before must be true up to some place and false from there on.
+// count returns the number of points for which the function before is true. That function must be true up to some
+// position, and false from there on.
 func (r *random) count(before func(point uint64) bool) uint64 {
 	r.leave(func(v interval) bool { return before(v.start) && !before(v.start|(1<<v.bits-1)) })
 	points := r.enter(func(middle uint64, _ interval) bool { return before(middle) })

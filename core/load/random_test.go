@@ -53,7 +53,8 @@ func TestCountsOfLongPeriodsHaveThePoissonVariance(t *testing.T) {
 	}
 }
 
-// The instants are part of what a job promises: every version and every machine must compute the same.
+// The random times of arrivals are part of a job's definition: every release and every machine must compute the same
+// times from a seed.
 func TestRandomInstantsNeverChange(t *testing.T) {
 	p := load.Plan{Rate: load.PerSecond(10_000), Duration: time.Hour, Seed: 1}
 	var got []time.Duration

@@ -10,7 +10,7 @@ import (
 // Recorder records what an engine measures. Its methods may be called from any number of goroutines at once and do
 // not wait. Every arrival of a plan is recorded once: as Released and later Done, or as NotStarted.
 type Recorder interface {
-	// Released counts n more arrivals as released. It is called before any of them is Done.
+	// Released counts n more arrivals as released, that is, started. It is called before any of them is Done.
 	Released(n int)
 	// NotStarted counts n more arrivals as not sent, because the maximum number of requests was in flight.
 	NotStarted(n int)
@@ -75,9 +75,10 @@ type Sample struct {
 	Cause    string       // what happened, if Status does not show it: one of a small number of fixed texts
 	Err      error        // an example of the cause, without secrets; formatted for few samples only; may be nil
 	Followed uint32       // redirects that were followed, each with its own request
-	User     uint32       // who sent it, in a closed plan of a scripted engine
-	Counted  bool         // it was counted when it was sent: see RequestRecorder.Sending
-	Resent   uint32       // how often it was sent again because the target certainly had not processed it
+	// The number of the user who sent it, in a closed plan (with a fixed set of users) of a scripted engine.
+	User    uint32
+	Counted bool   // it was counted when it was sent: see RequestRecorder.Sending
+	Resent  uint32 // how often it was sent again because the target certainly had not processed it
 
 	// What was transferred for this request, as on the network: with headers and TLS.
 	BytesSent     uint64
@@ -88,7 +89,7 @@ type Sample struct {
 	Active   time.Duration // how long an iteration took without its pauses; 0 for a request
 	Phases   stats.Phases  // from Sent to End; zero if they were not measured
 	Exchange *Exchange     // nil unless an ExchangeRecorder wants it
-	Values   ValueSource   // may be nil; valid only while the sample is recorded
+	Values   ValueSource   // the values that the request used; may be nil; valid only while it is recorded
 }
 
 // Causes that all engines name alike.

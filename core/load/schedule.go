@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// Arrivals returns the total number of arrivals of this plan, or part of a plan; 0 if it is Uncounted.
+// Arrivals returns the total number of arrivals of this plan. If the plan is one part of a split plan, only the
+// arrivals of that part count. It returns 0 if the plan is Uncounted.
 func (p Plan) Arrivals() uint64 { return newSchedule(p).arrivals() }
 
 // Due returns the schedule position at an elapsed time: how many arrivals are due by then, that instant included.
@@ -25,7 +26,7 @@ func (p Plan) Before(elapsed time.Duration) uint64 {
 func (p Plan) Rest(elapsed time.Duration) uint64 { return p.Arrivals() - p.Before(elapsed) }
 
 // At returns when arrival i, counted from 0, is due, as time since the plan's start. That arrival must exist, and the
-// plan must not be Closed.
+// plan must not be Closed (a number of users instead of a rate).
 func (p Plan) At(i uint64) time.Duration { return newSchedule(p).at(i) }
 
 // schedule is a plan with its precomputed data. A constant rate at even intervals needs no such data.
@@ -33,7 +34,7 @@ type schedule struct {
 	plan   Plan
 	curve  *curve  // nil: the rate is constant, and the intervals are even
 	random *random // nil: the intervals are even
-	pieces []piece // replaces curve and random if the plan was changed
+	pieces []piece // one for each interval between changes; replaces curve and random if the plan was changed
 }
 
 // newSchedule is small enough to be inlined, so that a schedule that serves a single call stays on the stack.
@@ -118,7 +119,7 @@ func (c *curve) fraction(point uint64) uint128 {
 }
 
 // Number returns the number that arrival i of this part has in the whole workflow, counted from First. No other part
-// has an arrival with that number, and it stays the same if another worker runs the remainder of this part.
+// has an arrival with that number, and it stays the same if another worker takes over this part.
 func (p Plan) Number(i uint64) uint64 {
 	for k := len(p.Shares) - 1; k >= 0 && !p.Shares[k].Mixed; k-- {
 		i = p.Shares[k].position(i)

@@ -10,19 +10,19 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 )
 
-// Script is the behavior of a Scripted engine's target. The zero value responds at once with 200.
+// Script is the behavior of the simulated target of a Scripted engine. The zero value responds at once with 200.
 type Script struct {
 	Latency time.Duration // minimum time of every response: 0 to 10 min
 	Tail    time.Duration // mean of an added exponential tail, which is cut at 20 times the mean: 0 to 1 min
 	// Of 10,000 requests, drawn at random, Failed get the status 500 and Unknown get no response. A request without a
 	// response ends at the target's timeout, like every request whose response takes longer than that.
 	Failed, Unknown uint32
-	// Unsent is how many of 10,000 requests are not sent, as if the load generator had run out of files.
+	// Unsent is how many of 10,000 requests are not sent, as if the load generator had run out of file descriptors.
 	Unsent uint32
 	// Stalls delay the responses to all requests that are sent during them until the stall ends; at most 64.
 	Stalls []Stall
-	// PanicAt and HangAt are arrivals of a plan, counted from 1, at which Run panics, or hangs and never returns,
-	// not even when stopped (in a World only: the task is lost). 0: never.
+	// PanicAt and HangAt are arrivals of a plan, counted from 1; 0 means never. At PanicAt, the engine's Run panics. At
+	// HangAt, it hangs and does not return even when it is stopped, which is meant only for a simulated World.
 	PanicAt, HangAt uint64
 	// BreakAt is the arrival after which the engine fails: Run returns ErrBroken. 0: never.
 	BreakAt uint64

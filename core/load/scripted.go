@@ -30,7 +30,7 @@ type Tap interface {
 	Executed(s stats.Stream, sample Sample)
 }
 
-// NumberTap is a Tap that also sees the number of each arrival of an open plan.
+// NumberTap is a Tap that also sees the number of each arrival in an open model, where arrivals follow a rate.
 type NumberTap interface {
 	Tap
 	// Taken: the arrival with this Pacer.Number has become due, and is about to be counted as released or as not
@@ -95,12 +95,13 @@ type play struct {
 	pacer    *Pacer
 	began    core.Instant // the plan's instant 0
 	inFlight inFlightHeap
-	provided bool // the values of Target.Provide were reported
-	taken    uint64
+	provided bool         // the values of Target.Provide were reported
+	taken    uint64       // the number of arrivals that have become due so far
 	wakesAt  core.Instant // when the task planned to wake; arrivals due later were delayed by the node
 }
 
-// mayContinue returns why the run must stop, or nil. Once every arrival is released, Assignment.Gate is not called.
+// mayContinue returns why the run must stop, or nil. Once every arrival is released (sent, or counted as not started),
+// it does not ask Assignment.MayRelease.
 func (r *play) mayContinue(ctx context.Context) error {
 	switch {
 	case r.broken():
@@ -182,7 +183,8 @@ func (r *play) done(s Sample) {
 	}
 }
 
-// provide reports a dummy value for each entry of Target.Provide. The value names the stream that it comes from.
+// provide reports a dummy value for each entry of Target.Provide, which lists the values that a workflow passes on to
+// later workflows. The value names the stream that it comes from.
 func (r *play) provide() {
 	if r.a.Provided == nil {
 		return

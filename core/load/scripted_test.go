@@ -24,11 +24,14 @@ func assignment(perSecond uint64, d time.Duration) load.Assignment {
 	}
 }
 
-// play runs a script to its end in a world and returns what its tap observed.
+// play runs a scripted engine, whose target responds as the script says, to its end in a fake world with virtual time.
+// It returns what the engine's tap, a hook that sees each request, has observed. A request is released when the engine
+// sends it.
 func play(t require.TestingT, w *world, script load.Script, a load.Assignment) (*log, error) {
 	return playUnder(t, context.Background(), w, script, a)
 }
 
+// playUnder is play with a context.
 func playUnder(
 	t require.TestingT, ctx context.Context, w *world, script load.Script, a load.Assignment,
 ) (*log, error) {
@@ -153,6 +156,7 @@ func TestEngineStopsAtOnceWithoutDrain(t *testing.T) {
 	require.Equal(t, 49, l.count(stats.Interrupted))
 }
 
+// Assignment.Gate is a callback that the engine asks before it sends. An error from it stops the load.
 func TestAssignmentGateIsCalledInTheStepThatSendsRequests(t *testing.T) {
 	cutOff := errors.New("cut off")
 	w := newWorld(1)
@@ -191,6 +195,7 @@ func TestAUserWithARequestInFlightNeedsTheGateForItsNextRequest(t *testing.T) {
 	require.Less(t, l.released[len(l.released)-1], core.Instant(time.Second))
 }
 
+// tapFunc is a log that also calls a function whenever requests are released.
 type tapFunc struct {
 	*log
 	released func(now core.Instant)
@@ -258,7 +263,7 @@ func TestAScriptCanMakeTheEnginePanicOrHang(t *testing.T) {
 	})
 }
 
-func TestABrokenEngineFailsAfterWhatItSent(t *testing.T) {
+func TestABrokenEngineRecordsItsSamplesBeforeItFails(t *testing.T) {
 	l, err := play(t, newWorld(1), load.Script{BreakAt: 3}, assignment(10, time.Second))
 	require.ErrorIs(t, err, load.ErrBroken)
 	require.Len(t, l.samples, 3)
@@ -282,7 +287,7 @@ func TestALaterAttemptRunsWhatIsDueFromThenOn(t *testing.T) {
 	})
 }
 
-func TestAScriptedEngineProvidesWhatItsTargetAsksFor(t *testing.T) {
+func TestAScriptedEngineReportsTheValuesListedInTargetProvide(t *testing.T) {
 	a := assignment(10, time.Second)
 	a.Target.Provide = []load.Provide{{Name: "token", Header: "X-Token"}}
 	var got []load.Value

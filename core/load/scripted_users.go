@@ -7,11 +7,12 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// minIteration is the minimum time of an iteration of a scripted user: with a target that responds at once, virtual
-// time would never advance.
+// minIteration is the minimum time of an iteration of a user of the scripted engine, which only simulates its requests.
+// Without it, virtual time would never advance with a target that responds at once.
 const minIteration = time.Millisecond
 
-// runUsers simulates a closed plan.
+// runUsers simulates a closed plan: a number of users, each of which starts its next iteration only after its previous
+// iteration has ended. The Crowd decides when the iterations start.
 func (r *play) runUsers(ctx context.Context) error {
 	crowd := r.a.Crowd()
 	for {

@@ -87,9 +87,10 @@ func (t Target) ProvidesCredential(name string) bool {
 // maxRedacted is how much of a body is searched for credentials, in bytes. A result keeps only half as many bytes.
 const maxRedacted = 2 * stats.MaxExchangeBody
 
-// ValueSource has the values with which a request was made.
+// ValueSource has the values that were filled into the placeholders of a request.
 type ValueSource interface {
-	// EachValue calls visit with the cells of the request's row, and with the values that were defined or provided.
+	// EachValue calls visit with the cells of the request's row of a data file, and with the values that the job
+	// defines or that were extracted from earlier responses.
 	EachValue(visit func(Value))
 }
 
@@ -110,7 +111,7 @@ type redactingRecorder struct {
 	StepRecorder
 	target       Target
 	declared     *redact.Secrets
-	onlyDeclared bool
+	onlyDeclared bool                           // hides only the target's Secrets, and no other credentials
 	credentials  atomic.Pointer[redact.Secrets] // nil until a request has failed
 }
 

@@ -31,6 +31,7 @@ func TestWhatIsRecordedHasNoSecrets(t *testing.T) {
 	require.Equal(t, "login ***", got.Steps[0].Name)
 }
 
+// cells are the values that a user has, such as the cells of its row in a data file.
 type cells []load.Value
 
 func (c cells) EachValue(visit func(load.Value)) {

@@ -48,7 +48,7 @@ func (s Spread) Pause(mean time.Duration, random *generate.Iteration) time.Durat
 	return min(max(mean+time.Duration(deviation*float64(s.Width)), 0), s.Max(mean))
 }
 
-// validate checks the pauses with this mean, which must be valid itself.
+// validate checks that the pauses with this mean are between 0 and longest. The caller has checked the mean itself.
 func (s Spread) validate(field string, mean, longest time.Duration) error {
 	switch {
 	case s.Width < 0 || s.Width > longest || s.Max(mean) > longest:

@@ -11,8 +11,8 @@ import (
 // datacenter have to fit into one message.
 const MaxStages = 100
 
-// Stage is a part of a plan in which the rate changes linearly from From to To. Both are counts in the plan's Rate.Per.
-// Equal values give a constant rate; if both are 0, the stage is a pause.
+// Stage is a part of a plan in which the rate changes linearly from From to To. Both are numbers of arrivals per
+// Plan.Rate.Per. Equal values give a constant rate; if both are 0, the stage is a pause.
 type Stage struct {
 	From, To uint64
 	For      time.Duration // over 0
@@ -25,7 +25,7 @@ func (s *Stage) Fields(c *wire.Coder) {
 	c.Duration(3, &s.For)
 }
 
-// WithStages returns a plan with these stages, whose counts are arrivals in per.
+// WithStages returns a plan with these stages. Their From and To count the arrivals in each interval of the length per.
 func WithStages(per time.Duration, stages ...Stage) Plan {
 	p := Plan{Rate: Rate{Per: per}, Stages: stages}
 	for _, s := range stages {

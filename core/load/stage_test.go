@@ -156,8 +156,8 @@ func anyPlans() *rapid.Generator[load.Plan] {
 	})
 }
 
-// The union of the parts is the plan, and each part knows its position at any time. A worker needs that to resume the
-// part of another worker.
+// The union of the parts is the plan, and each part knows its position at any time. A worker needs that position to
+// resume the part of another worker.
 func TestEveryKindOfPlanCanBeSplitAndResumed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := anyPlans().Draw(t, "plan")

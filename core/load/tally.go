@@ -21,15 +21,15 @@ type Tally struct {
 	// Stalls are the periods in which the worker's process did not run, by the clock of the samples.
 	Stalls stall.Log
 
-	position atomic.Uint64
+	position atomic.Uint64            // the number of the plan's arrivals that were released or not started
 	shards   [8]atomic.Pointer[shard] // nil until used: a shard is large, and few engines need more than one
 	examples examples
 	pooled   map[string]bool // names of the steps that are counted as stats.OtherSteps
 }
 
 // Expect makes the tally count the first stats.MaxSteps steps of a target separately, and the rest together. Without
-// it, the steps that end first in a window take these places, and the totals of any step may be incomplete. It must be
-// called before anything is recorded.
+// it, the steps that happen to end first in a window are counted separately, so the totals of any step may be
+// incomplete. It must be called before anything is recorded.
 func (t *Tally) Expect(target Target) {
 	if target.Iteration == nil || len(target.Iteration.Steps) <= stats.MaxSteps {
 		return
@@ -50,9 +50,9 @@ func (t *Tally) countedAs(step string) string {
 
 // shard is a part of a Tally with its own lock, which reduces contention. It is used by one goroutine at a time.
 type shard struct {
-	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
-	tallies [classes]stats.Tally
-	_       [64]byte // keeps the locks of two shards on different cache lines
+	mu      sync.Mutex           //simvet:allow leaf lock: nothing waits or yields under it
+	tallies [classes]stats.Tally // one for each class of sample: measured, in the warm-up, or without a time
+	_       [64]byte             // keeps the locks of two shards on different cache lines
 }
 
 // Released implements Recorder.

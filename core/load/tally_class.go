@@ -18,7 +18,7 @@ const (
 )
 
 // minTimedFailure is how long a request without a response must take to count in the response times. Counting quick
-// failures, such as refused connections, would make the target look fast. So would omitting long timeouts.
+// failures, such as refused connections, would make the target look fast, and so would leaving out long timeouts.
 const minTimedFailure = time.Second
 
 func (t *Tally) classOf(s *Sample) class {
@@ -34,7 +34,7 @@ func (t *Tally) classOf(s *Sample) class {
 	return measuredFully
 }
 
-// move adds a tally of this class to another tally, and empties it. It returns false if the sum does not fit.
+// move adds from, a tally of requests of class c, to into, and empties from. It returns false if the sum does not fit.
 func (c class) move(from, into *stats.Tally) bool {
 	switch {
 	case from.IsZero() && len(from.Failures) == 0:

@@ -11,11 +11,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
+// The measured statistics leave out a request that was planned in the warm-up, which ends at time 0 here. They count a
+// quick failure without a response, but leave out its time.
 func TestWhatIsMeasuredOfARequest(t *testing.T) {
 	const second, ms = core.Instant(time.Second), core.Instant(time.Millisecond)
 	for name, c := range map[string]struct {
 		sample         Sample
-		counted, timed uint64
+		counted, timed uint64 // 1 if the measured statistics count the request, and 1 if they have its time
 	}{
 		"planned in the warm-up":   {Sample{Planned: -1, Sent: second, End: 9 * second, Status: 200}, 0, 0},
 		"planned at its end":       {Sample{End: ms, Status: 200}, 1, 1},

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
+// A Tally counts the first stats.MaxSteps steps of a target by name, and all further steps together, even if the
+// further steps end first.
 func TestTheFirstStepsOfATargetAreCountedByNameEvenIfOthersEndFirst(t *testing.T) {
 	steps := make([]load.Step, 2*stats.MaxSteps)
 	for i := range steps {
@@ -50,6 +52,8 @@ func TestTheRequestsOfAnIterationAreCountedApartFromIt(t *testing.T) {
 	require.Equal(t, []time.Duration{3, 5, 8}, []time.Duration{service.Min(), service.Max(), got.Requests.Active.Max()})
 }
 
+// A request that is sent long after its planned time counts as a stall of the worker at once, and not only when its
+// iteration ends.
 func TestALateRequestShowsAStallBeforeItsIterationEnds(t *testing.T) {
 	const second = core.Instant(time.Second)
 	var tally load.Tally

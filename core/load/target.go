@@ -35,7 +35,7 @@ type Target struct {
 	Method  string // "GET"
 	URL     string // absolute, http or https, as users write it: see ParseURL
 	Headers []Header
-	Body    []byte        // up to the first of the Uploads, if there are any
+	Body    []byte        // the body; if there are Uploads, only the part before the first upload
 	Timeout time.Duration // from sending to the last byte of the response; 1 ms to MaxTimeout
 	Provide []Provide     // values to extract from the responses
 
@@ -61,9 +61,9 @@ type Target struct {
 	Certificate []byte
 	Version     HTTPVersion
 	NoKeepAlive bool // a new connection for every request
-	// Connections is the maximum of open connections of each worker core to one host and port. The wait for a free
-	// connection counts as response time, and a request fails if it has waited for Timeout. 0: as many as requests are
-	// in flight.
+	// Connections is the maximum number of open connections of each worker core to one host and port. The wait for a
+	// free connection counts as response time, and a request fails if it has waited for Timeout. 0: as many as requests
+	// are in flight.
 	Connections uint32
 	// MaxAnswer is how many bytes of a response's body are read; the connection of a longer response is closed. 0: 64
 	// MiB, which is also the maximum.
@@ -74,8 +74,8 @@ type Target struct {
 	TypedBody bool
 	Uploads   []Upload // the rest of the body; only an engine that runs iterations reads the files
 
-	// OwnConnections gives each user of a closed plan connections of its own, except for requests with a maximum of
-	// Connections. The steps of an iteration use the OwnConnections of the iteration's target.
+	// OwnConnections gives each user of a closed plan (a fixed number of looping users) separate connections, except
+	// for requests that set Connections. The steps of an iteration use the OwnConnections of the iteration's target.
 	OwnConnections bool
 
 	// Iteration is set if an arrival does more than send this one fixed request. Then only an engine that runs
@@ -182,6 +182,7 @@ func (t Target) Validate() error {
 	if len(t.Provide) > MaxProvides {
 		return invalid("provide", len(t.Provide), "at most 64")
 	}
+	// standIn fills placeholders with a dummy value, so that the text around them can be validated.
 	for i, p := range standIn().provides(t.Provide) {
 		if err := p.validate(); err != nil {
 			return err

@@ -23,7 +23,7 @@ func TestTargetOutOfBoundsNamesItsField(t *testing.T) {
 	server.Close()
 	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 	for _, c := range []struct {
-		field string
+		field string // the field that the error must name; empty if the target stays valid
 		spoil func(*load.Target)
 	}{
 		{"", func(*load.Target) {}},
@@ -107,6 +107,7 @@ func TestAURLIsPercentEncodedWhereNeeded(t *testing.T) {
 	}
 }
 
+// A filled target is a target whose placeholders have been replaced by values.
 func TestAFilledTargetIsCheckedOnlyWherePlaceholdersCanBe(t *testing.T) {
 	header := load.Header{Name: "A", Value: "b"}
 	for name, c := range map[string]struct {

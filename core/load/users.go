@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/generate"
 )
 
-// Bounds of a closed plan.
+// Bounds of a closed plan, in which a number of users each start an iteration after their previous iteration has ended.
 const (
 	MaxUsers     = 100_000
 	MaxUserPause = 24 * time.Hour
@@ -23,7 +23,7 @@ func WithUsers(stages ...Stage) Plan {
 	return p
 }
 
-// Users returns the highest number of users at a time of this closed plan, or part of a plan.
+// Users returns the highest number of simultaneous users in this closed plan, or in this part of a split plan.
 func (p Plan) Users() uint64 { return p.part(p.highest()) }
 
 func (p Plan) highest() (rate uint64) {
@@ -37,7 +37,8 @@ func (p Plan) highest() (rate uint64) {
 // Iterations.
 func (p Plan) Uncounted() bool { return p.Closed && p.Iterations == 0 }
 
-// done returns Done, or nil if it is empty. ok is false if it does not fit the plan.
+// done decodes p.Done, the number of iterations that each user has started on earlier workers. It returns nil if Done
+// is empty. ok is false if Done does not fit the plan.
 func (p Plan) done() (done progress.Users, ok bool) {
 	if p.Done == "" || p.Iterations == 0 {
 		return nil, p.Done == ""
@@ -54,7 +55,8 @@ func (p Plan) HasRest(elapsed time.Duration) bool {
 }
 
 // NextIteration returns the latest time at which a user of this closed plan starts its next iteration, if its previous
-// iteration ended at the given time. That is after the Pause, once the plan has users, and once it is resumed.
+// iteration ended at the given time. The user waits for its longest Pause, then until a paused plan is resumed, and
+// then until the plan has users.
 func (p Plan) NextIteration(ended time.Duration) time.Duration {
 	next := p.afterPause(ended + p.Spread.Max(p.Pause))
 	if from, ok := p.userFrom(0, next); ok {
@@ -172,7 +174,8 @@ func (c *Crowd) number(user uint32) uint64 {
 	return (c.before+uint64(c.done[user]))*c.users + c.plan.Number(uint64(user))
 }
 
-// Update follows new changes of the plan. It must be called before Next whenever time has passed.
+// Update sets the current time, and fetches new changes of the plan, such as a pause. It must be called before Next
+// whenever time has passed.
 func (c *Crowd) Update(now core.Instant) {
 	c.elapsed = now.Sub(c.start)
 	if c.changes != nil {

@@ -12,11 +12,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
+// users returns a closed plan in which n users run for the given time.
 func users(n uint64, length time.Duration) load.Plan {
 	return load.WithUsers(load.Stage{From: n, To: n, For: length})
 }
 
-// runUsers simulates a closed plan against a target that takes latency for each response.
+// runUsers simulates a closed plan against a target that takes latency for each response. The run begins at the plan's
+// elapsed time from, as a successor does.
 func runUsers(t *testing.T, plan load.Plan, from, latency time.Duration) *log {
 	t.Helper()
 	require.NoError(t, plan.Validate())
@@ -30,7 +32,7 @@ func runUsers(t *testing.T, plan load.Plan, from, latency time.Duration) *log {
 	return l
 }
 
-func TestUsersSendTheirNextRequestAfterTheAnswerAndAPause(t *testing.T) {
+func TestUsersSendTheirNextRequestAfterTheResponseAndAPause(t *testing.T) {
 	plan := users(3, 10*time.Second)
 	plan.Pause = 700 * time.Millisecond
 	l := runUsers(t, plan, 0, 300*time.Millisecond)
@@ -118,7 +120,7 @@ func TestNumberOfUsersFollowsTheStages(t *testing.T) {
 	}
 }
 
-// Over all parts, as many users are active at any time as the job says.
+// When a plan is split, its parts together start the same users at the same times as the whole plan.
 func TestUsersOfASplitAddUpToThePlansUsers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		count := rapid.Uint64Range(0, 30)
@@ -152,6 +154,7 @@ func TestUsersOfASplitAddUpToThePlansUsers(t *testing.T) {
 	})
 }
 
+// A plan is uncounted if its number of arrivals depends on how fast the target responds.
 func TestOnlyUsersWithoutIterationsAreUncounted(t *testing.T) {
 	plan := users(2, time.Second)
 	require.True(t, plan.Uncounted())
@@ -160,6 +163,7 @@ func TestOnlyUsersWithoutIterationsAreUncounted(t *testing.T) {
 	require.False(t, load.Plan{Rate: load.PerSecond(1), Duration: time.Second}.Uncounted())
 }
 
+// A load.Crowd schedules the users of a closed plan. It sees a pause or a resumption when Update is called.
 func TestACrowdFollowsChangesWhenItIsUpdated(t *testing.T) {
 	var changes []load.Change
 	a := load.Assignment{Plan: users(1, time.Minute), Changes: func(uint64) []load.Change { return changes }}

@@ -9,15 +9,15 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Bounds of the values that responses provide.
+// Bounds of the values that are extracted from responses for later requests.
 const (
-	MaxProvides  = 64       // values of one target
+	MaxProvides  = 64       // entries of Provide in one Target
 	MaxValueName = 64       // bytes
 	MaxValue     = 4 << 10  // bytes
 	MaxValues    = 16 << 10 // bytes of all names and values that a job passes on
 )
 
-// Value is a value from a target's responses, for the targets of later workflows.
+// Value is a value that was extracted from a response, for use in the requests of later workflows.
 type Value struct {
 	Name, Value string
 	// JSON is set if the value is non-string JSON: a number, true, false, null, an object or a list.
@@ -45,8 +45,7 @@ type Provide struct {
 	// for percent-encoding, or "" for none.
 	Decode string
 	// Random takes a random element of a list instead of the list or its first element. The list is the results of
-	// Path, the matches of Pattern, or the array that Pointer or Path selects. Only an engine that runs iterations
-	// supports it.
+	// Path, the matches of Pattern, or the array that Pointer or Path selects. Only workflows with steps support it.
 	Random bool
 }
 

@@ -41,6 +41,7 @@ func lookup(name string) (string, bool) {
 	return "ab+c/d== \"ü\"\\\n", name == "a.b"
 }
 
+// A value is percent-encoded in a URL or a form, escaped inside a JSON string, and otherwise inserted unchanged.
 func TestAValueIsEncodedForItsPlace(t *testing.T) {
 	const (
 		raw     = "ab+c/d== \"ü\"\\\n"
@@ -100,7 +101,8 @@ func TestPlaceholderNamesOmitSuffixesSuchAsRaw(t *testing.T) {
 	require.Equal(t, []string{"a.b", "e", "a.b|rwa"}, target.Placeholders(), "nobody provides b|rwa: a slip is found")
 }
 
-func TestWhatATargetProvidesIsChecked(t *testing.T) {
+// Each key is a part of the error message for its invalid list of values to extract from the response.
+func TestInvalidProvideRulesAreRefused(t *testing.T) {
 	for want, provide := range map[string][]load.Provide{
 		"provide.name":            {{Name: "a b", Header: "X"}},
 		"1 to 64 letters":         {{Name: strings.Repeat("x", 65), Header: "X"}},

@@ -20,7 +20,7 @@ type absences struct {
 	published atomic.Pointer[incident.Record] // for the task that sends heartbeats to the gate; nil without absences
 }
 
-// absence is an event of a worker, with the times of the wall clock.
+// absence is an event in which a worker was silent, was lost or has left. The times in Event are wall clock times.
 type absence struct {
 	incident.Event
 	member  *member

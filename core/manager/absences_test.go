@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 )
 
+// An absence records that a worker was silent or lost. It begins at the worker's last heartbeat, and is dropped a
+// minute after its end.
 func TestAbsencesAreDatedBoundedAndExpire(t *testing.T) {
 	var l absences
 	update := func(all members, seconds int64) {

@@ -76,8 +76,8 @@ func validAdopt(in *protocol.Adopt) error {
 	return nil
 }
 
-// adoptJob takes over a job, or further shares of a job that was taken over in part: then j is not nil. A share is a
-// workflow's part in this datacenter.
+// adoptJob takes over a job. If j is not nil, the job was already taken over in part, and adoptJob adds further shares.
+// A share is a workflow's part in this datacenter.
 func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 	if j == nil {
 		j = &job{id: in.Job, token: in.Token, term: m.term}
@@ -94,8 +94,8 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 		m.end(j) // end the job first, so that its attempts are not resumed below
 	}
 	m.extendJob(j, in.Deadline)
-	// A gate that has restored the job may know its time only from the wall clock. The deadline may then only seem to
-	// have passed, and the gate needs time to find that out.
+	// A gate that has restored the job from its ledger may know the job's elapsed time only from the wall clock. The
+	// deadline may then only seem to have passed, and the gate needs time to find that out.
 	if !in.Clock.Measured {
 		m.extendJob(j, 0)
 	}
@@ -188,9 +188,9 @@ func (m *Manager) resume(x *member, except []stats.Stream) {
 	}
 }
 
-// giveUpAwaited gives up attempts whose worker has not registered within the longest time a worker may go without an
-// acknowledged heartbeat. That worker got its last response before this manager led, so it has stopped by now. It may
-// still have reported the end of its attempt, which needs no registration.
+// giveUpAwaited gives up adopted attempts whose worker has not registered within the longest time a worker may go
+// without an acknowledged heartbeat. That worker got its last response before this manager became the leader, so it has
+// stopped by now. It may still have reported the end of its attempt, which needs no registration.
 func (m *Manager) giveUpAwaited(now core.Instant) {
 	if m.untilGiveUpAwaited(now) > 0 {
 		return

@@ -13,7 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// adoption returns a job of two shards. The worker of one shard was lost, so that shard has a later attempt.
+// adoption returns the request by which a gate hands a running job to a new manager, which adopts it. The job has two
+// shards. The worker of one shard was lost, so that shard has a later attempt.
+//
+// The tests use stage, a manager with a scripted gate and worker. With stage.late, the worker has not registered when
+// the script begins; stage.adopt lists the jobs that the manager must wait for.
 func (s *stage) adoption() *protocol.Adopt {
 	split, attempts := protocol.Split{}, []protocol.AdoptedAttempt{}
 	for i := range uint32(2) {
@@ -59,8 +63,8 @@ func TestNoSuccessorStartsBeforeAllJobsAreAdopted(t *testing.T) {
 	})
 }
 
-// A worker that has got the stop of a job would refuse that job's later workflows.
-func TestALostWorkerGetsNoStopOfAWaitingJob(t *testing.T) {
+// A worker that has received a stop request for a job would refuse that job's later workflows.
+func TestAWorkerIsNotAskedToStopAnAdoptedJobThatHasNoSharesYet(t *testing.T) {
 	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		waiting := s.adoption()
 		waiting.Shares = nil
@@ -76,7 +80,7 @@ func TestALostWorkerGetsNoStopOfAWaitingJob(t *testing.T) {
 }
 
 // A job whose shares do not fit in one message is adopted in parts.
-func TestAnAdoptionInPartsIsCompleteWithTheLast(t *testing.T) {
+func TestAnAdoptionInPartsIsCompleteAfterItsLastPart(t *testing.T) {
 	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		first, last := s.adoption(), s.adoption()
 		first.More, last.Shares[0].Workflow.Name = true, "later"
@@ -168,7 +172,7 @@ func TestAWorkerThatDoesNotComeBackToARestartedManagerIsLost(t *testing.T) {
 		adopted.Shares[0].Attempts[1].Closed = check.Draw(r, "it was closed before", true, false)
 		adopted.Shares[0].Attempts[1].Next, adopted.Shares[0].Attempts[1].Left = true, time.Minute
 		s.adoptNow(adopted)
-		s.second(2)
+		s.second(2) // registers a second worker, with two cores
 		s.sleep(14 * time.Second)
 		require.Empty(r, s.nexts)
 		s.sleep(4 * time.Second)
@@ -181,7 +185,7 @@ func TestAWorkerThatDoesNotComeBackToARestartedManagerIsLost(t *testing.T) {
 	})
 }
 
-// The gate may have the last entry of an attempt that failed when its manager is replaced, but not yet how it ended.
+// When a manager is replaced, the gate may have the last entry of a failed attempt without knowing yet how it ended.
 func TestANewManagerAsksHowAnAttemptEnded(t *testing.T) {
 	failed := protocol.Running{
 		Ended: true, State: protocol.EndFailed, Error: "no such host", Provided: []load.Value{{Name: "id", Value: "7"}},
@@ -209,7 +213,7 @@ func TestAnAdoptedJobThatHadEndedGetsItsResult(t *testing.T) {
 		adopted.Shares[0].Attempts[0].Final = true
 		adopted.Shares[0].Attempts[1].Closed = true
 		s.adoptNow(adopted)
-		s.sleep(certain) // its worker has gone
+		s.sleep(certain) // by now, its worker has certainly stopped
 		require.Equal(r, protocol.EndStopped, s.last().State)
 		require.Contains(r, s.last().Error, "worker w lost")
 		adopted.Job = "broken"

@@ -6,8 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// place chooses workers for a workflow of a job. j is nil if the manager does not know the job yet. It returns nil if
-// there is no room.
+// place chooses workers for a workflow of a job. j is nil if the manager does not know the job yet. edition is the
+// version of the job format that a worker must understand. It returns nil if there is no room.
 //
 // Core allocation isolates jobs from each other, but the workflows of one job may share cores, since they must run at
 // the same time. A single-core workflow gets a free core or, if there is none, shares its job's cores. It gives its
@@ -73,7 +73,8 @@ func (m *Manager) inherit(j *job, x *member) {
 	}
 }
 
-// inheritAdopted calls inherit for adopted attempts that shared the cores of an attempt that has since ended.
+// inheritAdopted calls inherit for the attempts that this manager has adopted from an earlier manager, if they shared
+// the cores of an attempt that has since ended.
 func (m *Manager) inheritAdopted() {
 	for _, j := range m.jobs {
 		for a := range j.attempts() {

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// withLoad returns a manager of two workers with two cores each, and a job that has single cores of both.
+// withLoad returns a manager of two workers with two cores each, and a job with one single-core workflow for each
+// argument. The argument is the number of cores that the workflow holds. The workflows alternate between the workers.
 func withLoad(cores ...uint32) (*Manager, *job) {
 	m := &Manager{members: members{{name: "a", cores: 2, health: live}, {name: "b", cores: 2, health: live}}}
 	j := &job{}
@@ -27,10 +28,11 @@ func TestWorkflowsOfOneJobShareCores(t *testing.T) {
 	one, two, three := with(1), with(2), with(3)
 	for _, c := range []struct {
 		name  string
-		held  []uint32
-		w     *protocol.WorkflowSpec
-		cores []uint32 // the cores of each shard; nil: there is no room
+		held  []uint32               // the cores that the job's running workflows hold; see withLoad
+		w     *protocol.WorkflowSpec // the new workflow to place
+		cores []uint32               // the cores of each of its shards; 0: the shard shares the job's cores
 	}{
+		// A single-core workflow takes a free core, or else shares. It gives its core up to a larger workflow.
 		{"a free core is its own", []uint32{1, 1, 1}, one, []uint32{1}},
 		{"without one it shares", []uint32{1, 1, 1, 1}, one, []uint32{0}},
 		{"single cores are yielded", []uint32{1, 1, 1, 1}, three, []uint32{2, 1}},

@@ -22,9 +22,9 @@ import (
 // managerState is a state in which a manager gets requests.
 type managerState struct {
 	name  string
-	never bool // it has never led: it knows neither workers nor jobs
-	set   func() stage
-	enter func(s *stage)
+	never bool           // the manager has never led, so it knows neither workers nor jobs
+	set   func() stage   // returns the settings of the scripted gate and worker
+	enter func(s *stage) // brings the manager into the state; may be nil
 }
 
 // inTerm returns the gate's response to a manager that leads.
@@ -32,6 +32,7 @@ func inTerm(term uint64) *protocol.GateHello {
 	return &protocol.GateHello{GateBoot: 3, Incarnation: term, Term: term}
 }
 
+// firstLeader returns the settings under which the manager leads in term 1.
 func firstLeader() stage { return stage{leads: inTerm(1)} }
 
 // registerAgain makes the manager register again. The gate responds with leads, or not at all if leads is nil.
@@ -67,10 +68,11 @@ var managerStates = []managerState{
 	}},
 }
 
-// managerRequest is a request about a job, or by a worker.
+// managerRequest is a request about a job, or by a worker. The suffix ", of several" after its method means that the
+// worker knows several managers, and goes to another manager if this one does not lead.
 type managerRequest struct {
 	method string
-	of     func(job, worker string) wire.Message
+	of     func(job, worker string) wire.Message // builds the request
 }
 
 var managerRequests = []managerRequest{

@@ -45,7 +45,7 @@ const (
 	workerAnswers // the worker has responded to a run request or a query
 	workerFinishes
 	closeRequested
-	remainderLeft // the gate has closed it before the end of its plan
+	remainderLeft // the gate has closed it, and a part of its plan has not been run
 	attemptEnds
 )
 
@@ -118,7 +118,7 @@ type attempt struct {
 	state      attemptState
 	rules      *attemptRules
 	over       atomic.Bool   // !state.mayRun(), for the task that calls its worker
-	cores      atomic.Uint32 // shard.Cores, for the same task: another workflow may take or leave a core meanwhile
+	cores      atomic.Uint32 // shard.Cores, for the same task; it changes if another workflow takes or frees a core
 	beganAt    core.Instant  // latest time at which the gate can have begun the shard's plan
 	ahead      uint64        // load.Assignment.Ahead; set only for a successor
 	holdsCores bool          // its cores are not freed yet; also true if it only shares cores
@@ -126,8 +126,8 @@ type attempt struct {
 	reason     string        // why it ended
 	stoppedAt  core.Instant  // by this time its worker has certainly stopped
 	counted    *stats.Counts // the attempt's total counts, if known before the gate closes it; else nil
-	provided   []load.Value
-	successor  *successor // set in stateAwaitingSuccessor
+	provided   []load.Value  // the values that it has extracted from responses, for later workflows
+	successor  *successor    // set in stateAwaitingSuccessor
 
 	reported reported
 	through  int64 // the newest window of the entries that were reported
@@ -139,8 +139,8 @@ func (a *attempt) assignedTo(x *member) bool {
 	return a.shard.Worker == x.name && a.shard.Incarnation == x.incarnation
 }
 
-// apply changes the state by an event, and reports whether it has changed. Only an adopted attempt begins in another
-// state than stateAllocated.
+// apply changes the state by an event, and reports whether it has changed. Every attempt begins in stateAllocated,
+// unless it is adopted.
 func (a *attempt) apply(e attemptEvent) bool {
 	before := a.state
 	a.state = before.after(e)

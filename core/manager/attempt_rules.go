@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// attemptRules are the rules of an attempt. They are nil in production.
+// attemptRules checks the invariants and obligations of an attempt in simulated runs. It is nil in production.
 type attemptRules struct {
 	*rules
 	a *attempt
@@ -92,6 +92,8 @@ func (r *attemptRules) watchesWorker() bool {
 	return m.workerOf(r.a) != nil || slices.Contains(m.awaited, r.a) && r.WakesBy(m.leadsSince.Add(m.config.giveUp()))
 }
 
+// seeksSuccessor reports whether a task or a timer will get the attempt a successor. It also checks that the successor
+// does not come while the attempt may still run.
 func (r *attemptRules) seeksSuccessor() bool {
 	m, a := r.m, r.a
 	if a.successor.next != nil {
@@ -105,10 +107,11 @@ func (r *attemptRules) seeksSuccessor() bool {
 	return slices.Contains(m.waiting, a) && r.WakesBy(a.successor.endsAt) && (!hasWorker || r.WakesBy(a.stoppedAt))
 }
 
-// check is called before the manager sleeps.
+// check verifies the attempt's invariants. It is called before the manager sleeps.
 func (r *attemptRules) check() {
 	a, j := r.a, r.a.share.job
-	// Another manager may run an attempt whose opening has not arrived here, unless its worker has reported its end.
+	// An attempt may also run if the gate's message that opens it (lets it start) has not arrived here: another manager
+	// may have got that message. This does not apply once its worker has reported its end.
 	mayRun := a.state.mayRun() || a.holdsCores && !a.share.opened && !j.ended()
 	if a.holdsCores != mayRun && a.state != stateClosing && a.origin != adoptedEnded {
 		r.Fail("an attempt holds cores while it may run", "%v holds cores: %v, expected %v", a, a.holdsCores, mayRun)

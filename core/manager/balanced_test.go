@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/transport/transporttest"
 )
 
+// Behind a load balancer, only a new connection can reach another gate. ManagerHello.Place identifies the manager's
+// machine, so it must not be a loopback address, which other machines have, too.
 func TestAManagerRedialsAfterAStandbyGateAndRegistersAUniquePlace(t *testing.T) {
 	balancer, err := transport.New(transport.Config{Name: "gates"})
 	require.NoError(t, err)

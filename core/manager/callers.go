@@ -21,7 +21,8 @@ func (c *callers) add(now core.Instant, heartbeat time.Duration) {
 	}
 }
 
-// areWaiting reports whether workers have lost their leader, and still run their load.
+// areWaiting reports whether workers have lost their leader, and still run their load. They stop it when they have had
+// no leader for config.silence.
 func (c *callers) areWaiting(now core.Instant, config *Config) bool {
 	first, last := core.Instant(c.first.Load()), core.Instant(c.last.Load())
 	span := callerHeartbeats * config.Heartbeat

@@ -33,8 +33,9 @@ func (m *Manager) stopShare(s *share) {
 	}
 }
 
-// sendPlan sends the newest plan by repeating the request to run an attempt. A starting attempt gets the plan after its
-// worker's response, and an attempt on an unregistered worker when the worker registers.
+// sendPlan sends the newest plan by repeating the request to run an attempt. An attempt that is still starting gets the
+// plan later, after its worker has responded. An attempt whose worker is not registered gets it when the worker
+// registers.
 func (m *Manager) sendPlan(a *attempt) {
 	if a.state == stateRunning && m.workerOf(a) != nil && !a.share.job.ended() {
 		m.run(a, runRequested)

@@ -33,6 +33,7 @@ type Config struct {
 	// last acknowledged heartbeat was sent: 1 s to 24 h, and at least 3 heartbeats; 0 is the default of 30 s.
 	GateTimeout time.Duration
 
+	// A relay is a message that passes a batch of the workers' reports on to the gate.
 	RelayEvery  time.Duration // how long reports are collected for one relay: 0 to 1 s
 	RelayBuffer int           // entries waiting to be relayed: from protocol.MostEntries (256) to 1,000,000
 	RelayBytes  int           // size on the wire of these entries: 4 MiB to 1 GiB; 0 is the default of 16 MiB
@@ -40,8 +41,8 @@ type Config struct {
 	Commands    int           // queue of commands for the manager's task: 16 to 65,536
 	CallTimeout time.Duration // for one response: 10 ms to 1 min
 	RetryMost   time.Duration // maximum wait before a call is repeated: 1 ms to 1 min
-	// Retention is how long a job is remembered after its end, 2 s to 24 h. A dispatch or an adoption that arrives
-	// after the end must find that the job has ended, or it would start the job again.
+	// Retention is how long a job is remembered after its end, 2 s to 24 h. A gate's late request to start the job, or
+	// to take it over from an earlier manager, must find that the job has ended, or the job would start again.
 	Retention time.Duration
 	// StopWithin bounds the shutdown: half of it for running load to end, the rest to relay reports. 0 to 10 min; 0
 	// stops at once.
@@ -59,7 +60,7 @@ const (
 	defaultRelayBytes  = 16 << 20
 )
 
-// Rare branches use these values. Three of them are also bounds of Config.
+// Rare branches (buggify points) use these values. Three of them are also bounds of Config.
 const (
 	minCommands        = 16
 	shortStop          = time.Second
@@ -137,8 +138,9 @@ func (c Config) relayBytes() int { return cmp.Or(c.RelayBytes, defaultRelayBytes
 // silence is how long a worker may run load without an acknowledged heartbeat.
 func (c *Config) silence() time.Duration { return c.Dead + c.Grace }
 
-// certainStop returns the time, from the last acknowledged heartbeat, after which a worker has certainly stopped, if it
-// may run for silence without a response and its clock drifts less than the margin.
+// certainStop returns the time, from the last acknowledged heartbeat, after which a worker has certainly stopped. It
+// assumes that the worker runs without a response for at most the duration silence, and that its clock drifts by less
+// than Margin.
 func (c *Config) certainStop(silence time.Duration) time.Duration {
 	return silence + silence*time.Duration(c.Margin)/100
 }
@@ -162,14 +164,14 @@ func (c Config) gateTimeout() time.Duration {
 }
 
 // answersWithoutGate returns how long this manager, without a gate, keeps responding to workers that know several
-// managers. Workers run load for silence after the last response, so their load stops at the gate timeout.
+// managers. Workers keep running load for c.silence() after the last response, so their load stops at the gate timeout.
 func (c Config) answersWithoutGate() time.Duration {
 	return max(c.gateTimeout()-c.silence(), 3*c.Heartbeat)
 }
 
-// followedWithoutGate returns for how long after the gate's last response a successor must assume that this manager
-// still responds to workers. Workers that know no other manager get responses until the gate is certainly lost, and
-// then stop. Beyond the gate timeout, that takes a failed call, a backoff, a second call and a heartbeat.
+// followedWithoutGate returns for how long after the gate's last response the next leading manager must assume that
+// this manager still responds to workers. Workers that know no other manager get responses until the gate is certainly
+// lost, and then stop. Beyond the gate timeout, that takes a failed call, a backoff, a second call and a heartbeat.
 func (c Config) followedWithoutGate() time.Duration {
 	stopped := c.gateTimeout() + 3*max(c.RetryMost, c.Heartbeat) + c.Heartbeat
 	return max(c.answersWithoutGate(), stopped-c.silence())

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// playWithDetector runs a script that sends two requests at once, in many schedules.
+// playWithDetector runs a script that sends two requests at once, in many schedules and with the race detector. set
+// configures the stage, which is a manager with a fake gate and a fake worker.
 func playWithDetector(t *testing.T, set stage, script func(s *stage)) {
 	set.world = sim.Config{DataRaces: true, IgnoreRules: true, IsTestCode: func(file string) bool {
 		return strings.HasSuffix(file, "_test.go") || strings.Contains(file, "/roletest/")
@@ -29,6 +30,7 @@ func playWithDetector(t *testing.T, set stage, script func(s *stage)) {
 	})
 }
 
+// A second dispatch needs the core of an attempt that is just starting.
 func TestYieldingTheCoreOfAStartingAttemptHasNoDataRaces(t *testing.T) {
 	playWithDetector(t, stage{}, func(s *stage) {
 		s.dispatchAs("wf", 1)
@@ -42,6 +44,7 @@ func TestYieldingTheCoreOfAStartingAttemptHasNoDataRaces(t *testing.T) {
 	})
 }
 
+// The gate hands a job to a new manager in two Adopt messages, which arrive concurrently.
 func TestAnAdoptionInPartsHasNoDataRaces(t *testing.T) {
 	playWithDetector(t, stage{adopt: []string{"j"}}, func(s *stage) {
 		part := s.adoption()

@@ -46,7 +46,7 @@ func TestCoresAreAllocatedAllOrNothingAndNeverOverWhatIsFree(t *testing.T) {
 			got, limit = got+s.Cores, max(limit, s.Cores)
 		}
 		require.Equal(t, wanted, got)
-		for _, x := range all { // as wide as possible: a worker below the maximum has no free core
+		for _, x := range all { // the load is spread evenly: a worker that gets fewer cores than the others has no more
 			held := uint32(0)
 			for _, s := range shards {
 				if s.Worker == x.name {
@@ -64,7 +64,7 @@ func TestAWorkersHealthFollowsFromTheTimeSinceItsHeartbeat(t *testing.T) {
 		silence time.Duration
 		want    health
 		giveUp  bool
-		until   time.Duration
+		until   time.Duration // the time until the worker's health gets worse
 	}{
 		{0, live, false, 3 * time.Second},
 		{3*time.Second - 1, live, false, 1},
@@ -86,6 +86,8 @@ func TestAWorkersHealthFollowsFromTheTimeSinceItsHeartbeat(t *testing.T) {
 // The manager sends the gate a hint: the newest window that all attempts have reported completely. See
 // job.completeThrough.
 func TestAHintIsOfWhatEveryAttemptHasReported(t *testing.T) {
+	// running and final return attempts whose newest entry is for the window through. A final attempt has sent its last
+	// entry. Each case is named after the attempts that it has.
 	running := func(through int64) *attempt { return &attempt{reported: someEntries, through: through} }
 	final := func(through int64) *attempt {
 		return &attempt{reported: lastEntry, through: through, state: stateFinished}
@@ -179,15 +181,18 @@ func TestASharesResultFollowsFromItsAttempts(t *testing.T) {
 	}
 }
 
+// afterClose decides how an attempt has ended once the gate has closed its stream, and whether a successor runs the
+// rest of its plan. In the gate's response, Final says that the gate has the attempt's last entry, and Next that it
+// allows a successor.
 func TestWhatBecomesOfAClosedAttempt(t *testing.T) {
 	next, final := protocol.StreamClosed{Next: true}, protocol.StreamClosed{Final: true, Next: true}
 	for _, c := range []struct {
 		name     string
 		end      protocol.EndState
-		reported bool
+		reported bool // the worker has already reported the attempt's end
 		closed   protocol.StreamClosed
 		want     protocol.EndState
-		next     bool
+		next     bool // a successor follows
 	}{
 		{"its worker was lost", protocol.EndLost, false, next, protocol.EndLost, true},
 		{"or left", protocol.EndLeft, false, next, protocol.EndLeft, true},
@@ -276,6 +281,7 @@ func TestConfigNamesTheFieldThatIsOutOfBounds(t *testing.T) {
 	}
 }
 
+// An edition is a version of the protocol. The last integer argument of each call is the edition that the work needs.
 func TestWorkGoesToWorkersThatUnderstandIt(t *testing.T) {
 	all := members{
 		{name: "a", cores: 4, health: live}, {name: "b", cores: 2, held: 2, edition: 1, health: live},
@@ -291,6 +297,7 @@ func TestWorkGoesToWorkersThatUnderstandIt(t *testing.T) {
 }
 
 func TestTheDefaultOfSuspectedFitsTheOtherTimeouts(t *testing.T) {
+	// Each case has Heartbeat, Dead, and the expected default of Suspected.
 	for _, seconds := range [][3]time.Duration{{1, 10, 3}, {1, 2, 2}, {5, 30, 15}, {5, 12, 12}} {
 		c := DefaultConfig()
 		c.Datacenter, c.Gate, c.GateTimeout = "a", "gate:1", time.Minute

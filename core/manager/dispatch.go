@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// dispatch allocates the cores of a share, fixes its shards and replies with the split. A repeated request gets the
-// same split.
+// dispatch handles the gate's request to run a share. It allocates the cores, divides the share into shards, and
+// replies with that division, the split. A repeated request gets the same split.
 func (m *Manager) dispatch(_ core.Address, in *protocol.Dispatch, r rpc.Responder) {
 	m.commands.Answer(r, func() {
 		split, err := m.split(in)
@@ -30,12 +30,13 @@ func (m *Manager) answerDispatch(r rpc.Responder, split *protocol.Split, refusal
 	r.Reply(split)
 }
 
+// split returns the split of a share, and creates the share if this is its first request.
 func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	j := m.job(in.Job)
 	switch {
 	case in.Job == "" || in.Workflow.Cores == 0 || in.Workflow.Cores > maxCores:
 		return nil, rpc.Errorf(rpc.Invalid, "dispatch of %q with %d cores", in.Job, in.Workflow.Cores)
-	case in.Owner == nil: // the gate predates the last release: all supported releases set Owner
+	case in.Owner == nil: // the gate's release is too old: all supported releases set Owner
 		return nil, rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("the gate"))
 	case j != nil && in.Token < j.token:
 		return nil, m.stale(j, in.Token)
@@ -52,7 +53,8 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	if err := m.unready(); err != nil {
 		return nil, err
 	}
-	if m.checkReceiver(in.GateBoot, in.Manager) != nil { // the gate calls again, with the present incarnation
+	// The gate then calls again, addressed to this incarnation of the manager.
+	if m.checkReceiver(in.GateBoot, in.Manager) != nil {
 		return nil, rpc.Errorf(rpc.Busy, "job %s: another manager of %s was meant", in.Job, m.config.Datacenter)
 	}
 	m.inheritAdopted()
@@ -114,7 +116,8 @@ func (m *Manager) findUnreachable(shards []protocol.Shard) (found bool) {
 	return found
 }
 
-// open runs the attempts that the gate has opened, with the changes of their plan.
+// open handles the gate's message that it has opened the streams of some attempts, so that they may run. It runs them,
+// and applies any changes of their plan.
 func (m *Manager) open(_ core.Address, in *protocol.Open, r rpc.Responder) {
 	m.commands.Answer(r, func() {
 		j, err := m.jobFor(in.Job, in.Token)
@@ -149,6 +152,8 @@ func (m *Manager) openShare(j *job, in *protocol.Open) {
 	}
 }
 
+// runAll runs the attempts of a share that are in opened, and asks the gate to close the attempts that have already
+// ended.
 func (m *Manager) runAll(s *share, opened []protocol.Attempt) {
 	for _, a := range s.attempts {
 		a.beganAt = m.env.Now()

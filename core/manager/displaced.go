@@ -10,12 +10,12 @@ import (
 
 // lostWorker is a worker process that the manager has given up. It may still run and register again, unless another
 // process has taken its name: the newest registration of a name wins, and a displaced process must not take the name
-// back.
+// back. To give up a worker means to declare it lost.
 type lostWorker struct {
 	name        string
 	incarnation uint64
 	answeredAt  core.Instant // when this manager responded to its last heartbeat, in its present term; otherwise 0
-	displaced   bool
+	displaced   bool         // another process has registered with its name
 }
 
 // maxLostWorkers bounds the processes that are remembered; beyond it the oldest are forgotten.
@@ -34,7 +34,7 @@ func (m *Manager) rivalOf(name string, incarnation uint64) uint64 {
 	return 0
 }
 
-// displaceOthers gives up the registered worker with this name if it is another incarnation. It marks all previous
+// displaceOthers declares the registered worker with this name lost if it is another incarnation. It marks all previous
 // incarnations of the name as displaced, so that they are refused.
 func (m *Manager) displaceOthers(name string, incarnation uint64) {
 	if x := m.members.find(name); x != nil && x.incarnation != incarnation {
@@ -79,8 +79,9 @@ func (m *Manager) refuseDisplaced(name string, incarnation uint64) error {
 	return rpc.Errorf(rpc.Conflict, "another worker of the name %s has registered", name)
 }
 
-// stoppedBy returns when an attempt's worker has certainly stopped it if its heartbeats are no longer acknowledged. An
-// unknown worker got its last response from another manager, before this manager became the leader.
+// stoppedBy returns the time by which a worker has certainly stopped an attempt, provided that no more of its
+// heartbeats are acknowledged. A worker that this manager does not know got its last response from another manager,
+// before this manager became the leader.
 func (m *Manager) stoppedBy(a *attempt) core.Instant {
 	answered, isKnown := m.leadsSince, true
 	if x := m.workerOf(a); x != nil {

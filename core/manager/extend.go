@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// extend takes a later deadline of a job from the gate, and sends it to the workers that run the job.
+// extend handles the gate's request to move a job's deadline to a later time, and sends the new deadline to the workers
+// that run the job.
 func (m *Manager) extend(_ core.Address, in *protocol.Extend, r rpc.Responder) {
 	m.commands.Answer(r, func() {
 		j, err := m.jobFor(in.Job, in.Token)

@@ -13,7 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// A job may be forgotten soon after its end. A worker that reports its load must still receive the stop request.
+// The tests of this file check how a manager ends jobs. They use a stage, in which a script acts as the gate and as one
+// worker.
+//
+// A manager may forget a job soon after its end. A worker that registers late with load of that job must still be told
+// to stop it, also if it ignores the first two requests.
 func TestAWorkerIsStoppedHoweverSoonItsJobIsForgotten(t *testing.T) {
 	soon := func(c *Config) { c.Retention = minRetention }
 	playAll(t, stage{deaf: 2, configure: soon, late: true}, func(r *check.Run, s *stage) {
@@ -26,7 +30,7 @@ func TestAWorkerIsStoppedHoweverSoonItsJobIsForgotten(t *testing.T) {
 	})
 }
 
-// A worker may need longer to end its load than a job is remembered, because it was paused.
+// A paused worker may need more time to end its load than the manager normally remembers an ended job.
 func TestAJobKeepsItsCoresUntilItsLoadHasEnded(t *testing.T) {
 	soon := func(c *Config) { c.Retention = minRetention }
 	playAll(t, stage{configure: soon}, func(r *check.Run, s *stage) {
@@ -48,7 +52,8 @@ func TestAJobKeepsItsCoresUntilItsLoadHasEnded(t *testing.T) {
 	})
 }
 
-// A worker stops reporting how its load ended after its retention period without a response.
+// A worker gives up reporting how its load ended if it gets no response within its retention period. So the manager has
+// to ask, by repeating its run request.
 func TestAWorkerIsAskedHowItsLoadEnded(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 2)
@@ -95,16 +100,16 @@ func TestAShareThatIsOpenedAfterTheEndIsClosed(t *testing.T) {
 	})
 }
 
-// A result allows for uncounted requests of a worker that may have run the attempt. A worker that refused the attempt
-// has sent no requests.
+// A result includes a margin for uncounted requests if a worker may have run the attempt. A worker that refused the
+// attempt has sent no requests, and needs no margin.
 func TestAWorkerThatRefusedAnAttemptSentNothing(t *testing.T) {
 	for _, c := range []struct {
 		refusal   error
-		isCertain bool
+		isCertain bool // the refusal proves that the worker has sent nothing
 	}{
 		{rpc.Errorf(rpc.Conflict, "job j has ended here"), true},
 		{rpc.Errorf(rpc.Invalid, "no engine"), true},
-		{rpc.Errorf(rpc.NotOwner, "token 5 is stale"), false}, // it may run it for another gate
+		{rpc.Errorf(rpc.NotOwner, "token 5 is stale"), false}, // the worker may run the attempt for another gate
 	} {
 		playAll(t, stage{refuseRun: c.refusal}, func(r *check.Run, s *stage) {
 			s.start("j", 1)
@@ -147,7 +152,8 @@ func TestAJobThatIsAdoptedAfterItsEndHasAResult(t *testing.T) {
 	})
 }
 
-// While the gate's disk is full, it does not respond to the registration of a new manager.
+// While the gate's disk is full, it does not respond to the registration of a new manager. That manager must still
+// stop the load of a job that has ended.
 func TestAManagerWithoutAnAnswerOfTheGateStopsLoad(t *testing.T) {
 	playAll(t, stage{late: true, unanswered: true}, func(r *check.Run, s *stage) {
 		hello := workerHello("w", 1, 2)

@@ -14,14 +14,14 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// gateLink is the gate task's view of the gate.
+// gateLink is what gateLoop knows about the gate.
 type gateLink struct {
-	standing
+	standing     // whether the manager is registered, and whether the gate is lost
 	registeredAt core.Instant
-	incarnation  uint64       // in the response to the last registration
-	answeredAt   core.Instant // when the last acknowledged call was sent; initially the boot
-	watch        jobclock.Watch
-	failed       int // calls since the last response
+	incarnation  uint64         // the number that the gate gave this manager's last registration
+	answeredAt   core.Instant   // when the last acknowledged call was sent; initially the boot
+	watch        jobclock.Watch // detects that this machine was suspended
+	failed       int            // calls since the last response
 }
 
 // gateLoop registers at the gate and sends it heartbeats, at an interval and whenever the backpressure level changes.
@@ -38,7 +38,8 @@ func (m *Manager) gateLoop() {
 		if announces { // also after an error: a gate that is gone must not delay the shutdown
 			m.commands.MustDo(func() { m.announced = true })
 		}
-		// Ignore a refused connection: that gate is down, so it holds no cancellations, and another gate may lead.
+		// Ignore a refused connection: that gate is down, so it has no cancellations to pass on, and another gate may
+		// lead.
 		if err == nil || errors.Is(err, rpc.StandBy) || errors.Is(err, rpc.Busy) || errors.Is(err, core.ErrIndefinite) {
 			m.stops.leaderless.Store(err != nil)
 		}
@@ -79,8 +80,9 @@ func (m *Manager) gateFailed(gate *gateLink, sent core.Instant, err error) {
 	m.leaveStandby(err)
 }
 
-// maxAdoptionWait is how long a manager expects the jobs that the gate has named, before it registers again to learn
-// which are left: one may have ended before the gate could hand it over. Until then the manager takes no new work.
+// maxAdoptionWait is how long a new manager waits for the gate to hand over the running jobs that the gate has named.
+// Then it registers again to learn which jobs are left: a job may have ended before the gate could hand it over. While
+// it waits, the manager takes no new work.
 const maxAdoptionWait = 30 * time.Second
 
 func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol.GateHello) {
@@ -113,9 +115,9 @@ func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol
 	})
 }
 
-// loseGate makes the workers stop their load with their next heartbeats: nobody counts what they measure, and
-// nobody could end the job. The workers keep their measurements until the gate returns, and the manager keeps their
-// attempts, so that the remainder may still run.
+// loseGate makes the workers stop their load with their next heartbeats: nobody counts what they measure, and nobody
+// could end the job. The workers keep their measurements until the gate returns, and the manager keeps their attempts,
+// so that the rest of the planned load can still run then.
 func (m *Manager) loseGate() {
 	m.standing = m.standing.after(gateTimedOut)
 	runs := func(j *job) bool { return !j.ended() }

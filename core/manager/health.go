@@ -29,8 +29,9 @@ func (m *Manager) register(_ core.Address, in *protocol.WorkerHello, r rpc.Respo
 	m.registrations.Answer(r, func() { m.admit(in, r, 0) })
 }
 
-// admit accepts or refuses a registration. A sender must respond to a ping before it displaces another process of its
-// name. outlived is the incarnation that had the name when that ping was sent, or 0 before the ping.
+// admit accepts or refuses a registration. A worker must respond to a ping before it displaces another process of its
+// name, so that a delayed registration of a dead process displaces nobody. outlived is the incarnation that had the
+// name when that ping was sent, or 0 before the ping.
 func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint64) {
 	if err := m.refuse(in.Worker, in.Incarnation, in.Several); err != nil {
 		m.sendStops(r.Caller())
@@ -70,7 +71,7 @@ func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint
 	r.Reply(m.reply(x))
 }
 
-// heldOf returns how many cores of a worker are allocated, and how many attempts share cores there.
+// heldOf returns how many cores of a worker are allocated, and how many attempts run there without a core of their own.
 func (m *Manager) heldOf(x *member) (cores, sharing uint32) {
 	for _, j := range m.jobs {
 		for a := range j.all() {
@@ -104,8 +105,9 @@ func (m *Manager) heartbeat(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.
 	})
 }
 
-// refuse returns why a worker's registration or heartbeat is refused, or nil. A member that is refused because this
-// manager has no gate still counts as alive, because its measurements must be accepted once the gate is back.
+// refuse returns why a worker's registration or heartbeat is refused, or nil. several means that the worker knows
+// several managers. A registered worker that is refused because this manager has no gate still counts as alive, because
+// its measurements must be accepted once the gate is back.
 func (m *Manager) refuse(worker string, incarnation uint64, several bool) error {
 	if err := m.refuseWorkers(several); err != nil {
 		m.callers.add(m.env.Now(), m.config.Heartbeat)
@@ -142,7 +144,7 @@ func (m *Manager) recordClockOffset(x *member, offset time.Duration) {
 	}
 }
 
-// reply returns the response to a worker, nil for an unknown one.
+// reply returns the response to a worker's registration or heartbeat. x is nil if the worker is unknown.
 func (m *Manager) reply(x *member) *protocol.ManagerReply {
 	return &protocol.ManagerReply{
 		Datacenter: m.config.Datacenter, Level: m.levelNow(), Unknown: x == nil, NoGate: m.standing.gateLost,
@@ -226,7 +228,8 @@ func (m *Manager) publish() {
 		m.updateGauge(&m.pressure, "outside", m.config.ExtraFill())
 	}
 	m.withoutGate.Store(m.standing.gateLost)
-	// Publish the absences before the cores, so that a heartbeat with 0 cores also names the lost workers.
+	// Publish the list of absent workers before the cores, so that a heartbeat with 0 cores also names the lost
+	// workers.
 	m.workers.absences.update(m.members, m.env.Now(), m.env.Wall(), m.config.Retention)
 	m.workers.set(m.members)
 	cores, free := m.members.capacity()
@@ -249,7 +252,7 @@ func (m *Manager) publish() {
 	}
 }
 
-// updateGauge updates a gauge with a new fill.
+// updateGauge tells a backpressure gauge how full its buffer is, and records a change of its level.
 func (m *Manager) updateGauge(g *backpressure.Gauge, name string, fill float64) {
 	before := g.Level()
 	if after := g.Read(fill); after != before {
@@ -257,7 +260,7 @@ func (m *Manager) updateGauge(g *backpressure.Gauge, name string, fill float64) 
 	}
 }
 
-// sendMarks sends a worker a message that needs no response.
+// sendMarks sends a worker marks or a new backpressure level, in a message that needs no response.
 func (m *Manager) sendMarks(x *member, marks *protocol.Marks) {
 	if err := rpc.Notify(m.ctx, m.node, x.address, core.High, protocol.MethodWorkerMarks, marks); err != nil {
 		m.counters.marksUnsent.Add(1)

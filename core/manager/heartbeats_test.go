@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Workers may all register, send heartbeats and report at once. A gate's calls must still find room.
+// Workers may all register, send heartbeats and report at once. The manager's command queue must still have room for a
+// gate's call that dispatches a workflow.
 func TestWorkersLeaveRoomForDispatches(t *testing.T) {
 	small := stage{configure: func(c *Config) { c.Commands = minCommands }}
 	for _, c := range []struct {

@@ -21,7 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// playExact plays a script once, in a World in which no task is delayed, so that it can expect exact times and numbers.
+// playExact runs a script once on a stage (a manager with a scripted gate and worker) with the settings in set. No task
+// is delayed, so the script can expect exact times and numbers.
 func playExact(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 	t.Helper()
 	set.world = sim.Config{Stalls: sim.Quiet()}
@@ -43,6 +44,7 @@ func (s *stage) endJob(job string) {
 	require.NoError(s.run, s.send(protocol.MethodJobEnd, &protocol.JobEnd{Job: job, Token: 5}))
 }
 
+// cutOff reports that the worker has stopped attempt 1 after losing its manager, with part of its plan left to run.
 func (s *stage) cutOff() {
 	s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndCutOff, Rest: true})
 }
@@ -56,10 +58,10 @@ var workerLost = []string{
 // incidents are things that go wrong while job j runs on one core, with all that the log and the counters show of them.
 var incidents = []struct {
 	name   string
-	set    stage
-	happen func(s *stage)
-	counts counts
-	logged []string
+	set    stage          // the settings of the stage
+	happen func(s *stage) // causes the incident
+	counts counts         // the expected counters
+	logged []string       // the expected log lines
 }{
 	{"nothing", stage{}, func(s *stage) { s.ended("j") }, counts{}, nil},
 	{"there is no room", stage{}, func(s *stage) {

@@ -18,9 +18,9 @@ import (
 // job is the manager's state of a job. The manager's task owns it and everything in it.
 type job struct {
 	id       string
-	token    uint64
+	token    uint64 // the fencing token of the gate that owns the job
 	term     uint64 // the manager's term when it took the job
-	gateBoot uint64
+	gateBoot uint64 // the boot ID of that gate
 	// windows is set before the first share is added, since the tasks that start attempts read it.
 	windows  stats.Config
 	deadline atomic.Int64                // core.Instant; it may be extended while tasks start the job's attempts
@@ -30,15 +30,16 @@ type job struct {
 	shares   []*share
 
 	partial bool // the gate is still sending shares that an earlier manager had
-	// earlyOpens keeps Open requests that arrived before their share was adopted, at most one per share. They must be
-	// kept, because the adoption may predate the Open, and the gate does not repeat an acknowledged request.
+	// earlyOpens keeps Open requests, which let a share's load start, if they arrive before this manager has adopted
+	// the share from an earlier manager; at most one per share. They must be kept, because the gate may have sent the
+	// adoption before the Open, and does not repeat an acknowledged request.
 	earlyOpens []*protocol.Open
 	// cancelled means that a gate ended the job for a cancellation. After a failover, the new gate may not know that.
 	cancelled bool
 	endedAt   core.Instant
 	queryAt   core.Instant // once the job has ended: when to ask workers again how its attempts ended
-	hinted    bool
-	hint      int64 // the last result of completeThrough that was sent to the gate
+	hinted    bool         // hint is valid
+	hint      int64        // the last result of completeThrough that was sent to the gate
 }
 
 // The states of a job.
@@ -55,17 +56,18 @@ func (j *job) forgotten() bool { return j.state.Load() == jobForgotten }
 type share struct {
 	job      *job
 	workflow protocol.WorkflowSpec
-	split    protocol.Split
-	attempts []*attempt // the current attempt of each shard; they may run once opened
-	opened   bool
-	measure  *measured.Rule // set when it is opened, before any task starts its attempts
+	split    protocol.Split // how the share is divided into shards
+	attempts []*attempt     // the current attempt of each shard; they may run once opened
+	opened   bool           // the gate has sent Open, which lets the load start
+	measure  *measured.Rule // the rule for what is measured; set at Open, before attempts start
 	result   statement
 	changes  atomic.Pointer[[]load.Change] // changes of the plan; may grow while tasks start attempts
 	givenUp  atomic.Bool                   // the gate has given up the share, so its load must stop
 }
 
-// silence is how long a worker may run an attempt of the share without an acknowledged heartbeat. A share keeps the
-// value of its split, even under a manager with another configuration, because workers already use it.
+// silence is how long a worker may run an attempt of the share without an acknowledged heartbeat. The value that was
+// fixed when the share was split into shards still applies under a manager with another configuration, because workers
+// already use it.
 func (s *share) silence(c Config) time.Duration { return cmp.Or(s.split.Silence, c.silence()) }
 
 // allEnded reports whether every attempt of the share has ended.

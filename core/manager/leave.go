@@ -58,7 +58,7 @@ func (s *share) resultTaken() bool {
 		return s.job.ended() // until its job ends, the gate may still open the share
 	}
 	if !s.job.ended() && slices.ContainsFunc(s.attempts, (*attempt).unconfirmed) {
-		return false // The end of an attempt may overtake its last entries, which need this manager.
+		return false // Its last entries may arrive after an attempt's end, and this manager must relay them.
 	}
 	return s.allEnded() && s.result.exists && s.result.taken == s.result.current.Count
 }

@@ -14,11 +14,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// certain is the time after which a worker without acknowledged heartbeats has certainly stopped: dead + grace +
-// margin.
+// certain is the time after which a worker without acknowledged heartbeats has certainly stopped: Config.Dead plus
+// Config.Grace plus a safety margin.
 const certain = 16500 * time.Millisecond
 
-// playAll plays a script under several seeds, from a copy of the given stage.
+// playAll runs a script under several seeds, each time on a copy of the given stage. A stage is a manager and a peer
+// that acts as its gate and its worker "w". With stage.next, the gate allows a successor for a closed attempt, and
+// stage.left is the time that is left of the plan.
 func playAll(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		s := set
@@ -26,6 +28,7 @@ func playAll(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 	})
 }
 
+// reportEnd reports to the manager that the numbered attempt of job "j" has ended on worker "w".
 func (s *stage) reportEnd(attempt uint32, ended protocol.Ended) {
 	ended.Stream, ended.Worker = streamOf("j"), "w"
 	ended.Stream.Attempt = attempt
@@ -33,11 +36,12 @@ func (s *stage) reportEnd(attempt uint32, ended protocol.Ended) {
 	require.NoError(s.run, err)
 }
 
+// last returns the latest result that the manager has sent to the gate.
 func (s *stage) last() protocol.Result { return s.results[len(s.results)-1] }
 
 func TestASuccessorUsesTheManagersElapsedTimeIfTheGatesClockIsBehind(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
-		s.second(4)
+		s.second(4) // registers a second worker, with four cores
 		s.start("j", 2)
 		s.sleep(14 * time.Second)
 		s.alive = false

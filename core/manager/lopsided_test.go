@@ -18,7 +18,8 @@ func TestTheRestOfALostWorkerGoesWhereMostCoresAreFree(t *testing.T) {
 	require.Equal(t, "idle", all.spare(0).name)
 }
 
-// A request that was delayed on its way has the deadline from before the last extension.
+// A request that was delayed on its way may carry the deadline from before the last extension. It must not shorten the
+// deadline.
 func TestADeadlineNeverMovesBack(t *testing.T) {
 	j, second := &job{}, core.Instant(time.Second)
 	require.True(t, j.extend(20*second))

@@ -27,19 +27,19 @@ type Manager struct {
 	node          *rpc.Node
 	gates         *role.Gates
 	endpoint      core.Endpoint // the endpoint that node uses
-	contact       role.Contact  // owned by the gate task
+	contact       role.Contact  // owned by gateLoop, the "gate task", which sends heartbeats to the gate
 	retries       rpc.RetryPolicy
-	callers       callers
-	stops         stopKeeper
-	lost          atomic.Int64 // time.Duration: how long this machine was suspended; set by the gate task
+	callers       callers      // since when workers have been calling this manager while it does not lead
+	stops         stopKeeper   // job cancellations that no gate has stored yet
+	lost          atomic.Int64 // time.Duration: how long this machine was suspended; set by gateLoop
 	roundTrips    jobclock.RoundTrips
-	boot          uint64
+	boot          uint64 // random ID of this start of the process
 	bootAt        core.Instant
 	counters      counters
-	workers       workers
-	rules         *rules
+	workers       workers // counts of the workers by state
+	rules         *rules  // invariants for simulated runs; nil in production
 
-	wake     core.Signal
+	wake     core.Signal // wakes loop, the "manager's task"
 	commands *role.Commands
 	// registrations and heartbeats hold the calls of workers. They wait apart from the commands, or the calls of many
 	// workers would leave no room for dispatches.
@@ -55,28 +55,30 @@ type Manager struct {
 	// gateAnsweredAt is the core.Instant at which the last heartbeat was sent that the gate acknowledged with this
 	// manager as the leader. The gate task sets it.
 	gateAnsweredAt atomic.Int64
-	// withoutGate is standing.gateLost, for the tasks that call workers. The manager's task sets it.
+	// withoutGate means that the gate has not responded for Config.GateTimeout. It is a copy of standing.gateLost for
+	// the tasks that call workers. The manager's task sets it.
 	withoutGate atomic.Bool
 	// awaitsJobs is true while jobs of an earlier manager are expected from the gate. The manager's task sets it.
 	awaitsJobs atomic.Bool
 
 	// The fields below are owned by the manager's task.
-	standing    standing
-	members     members
+	standing standing // whether this manager leads, and whether the gate responds
+	members  members  // the registered workers
+	// Worker processes that were declared lost, and may register again.
 	lostWorkers []lostWorker
 	jobs        []*job
-	deliveries  []*delivery
-	waiting     []*attempt // closed attempts that await a successor
-	awaited     []*attempt // adopted attempts, until the time for their workers to register is over
-	expected    []string   // jobs that the gate has named, and that have not arrived yet
-	idleJobs    []string   // jobs that have arrived without load for this datacenter, and may get some later
+	deliveries  []*delivery // transfers of large requests and data files to workers
+	waiting     []*attempt  // closed attempts that await a successor
+	awaited     []*attempt  // attempts taken over from an earlier manager, whose workers still have time to register
+	expected    []string    // jobs that the gate has named, and that have not arrived yet
+	idleJobs    []string    // jobs that have arrived without load for this datacenter, and may get some later
 	leaving     role.Shutdown
-	announced   bool // a heartbeat that announces the shutdown has returned
-	relay       buffer
-	encoded     []byte // buffer in which reports are encoded to find their size
-	gauge       backpressure.Gauge
-	pressure    backpressure.Gauge
-	gateBoot    uint64
+	announced   bool               // a heartbeat that announces the shutdown has returned
+	relay       buffer             // workers' reports that wait to be sent to the gate
+	encoded     []byte             // buffer in which reports are encoded to find their size
+	gauge       backpressure.Gauge // backpressure from the fill of relay
+	pressure    backpressure.Gauge // backpressure from Config.ExtraFill
+	gateBoot    uint64             // ID of the start of the gate's process
 	gateLevel   backpressure.Level
 	incarnation uint64 // assigned by the gate
 	term        uint64 // the term in which this manager leads; 0 before the first

@@ -33,7 +33,7 @@ type member struct {
 	address     core.Address // of this process, not of another with the same name
 	incarnation uint64
 	cores       uint32
-	edition     uint32         // the protocol.Edition of jobs that the worker understands
+	edition     uint32         // the latest version of the job format (protocol.Edition) that the worker understands
 	held        uint32         // cores allocated to attempts; may exceed cores after a failover
 	sharing     uint32         // attempts without a core of their own
 	leaving     bool           // shutdown was requested: it gets no new work
@@ -48,10 +48,10 @@ type member struct {
 
 	health health
 
-	reportedLeaving bool // it has been added to the absences
+	reportedLeaving bool // its shutdown has been recorded for the gate; see absences
 
 	clockOffSince core.Instant // since when its wall clock seems to be off; 0 if it does not
-	clockReported bool
+	clockReported bool         // the offset of its clock has been logged
 }
 
 // free returns how many cores are free.
@@ -105,9 +105,9 @@ func (c Config) untilWorse(silence time.Duration) time.Duration {
 	return 0
 }
 
-// allocate distributes cores over the live workers, one at a time in order of name, to spread a share as widely as
-// possible. The workers have at least the given edition, and free returns how many cores each has for it. It returns
-// nil if not all cores fit. It does not reserve them.
+// allocate distributes cores over the workers that accept work and have at least the given edition. It assigns one core
+// at a time, in order of name, to spread a share as widely as possible. free returns how many cores a worker has
+// available for the share. allocate returns nil if not all cores fit. It does not reserve them.
 func (m members) allocate(cores, edition uint32, free func(*member) uint32) []protocol.Shard {
 	got := make([]uint32, len(m))
 	for left := cores; left > 0; {
@@ -169,7 +169,7 @@ func (x *member) hasMoreRoom(than *member) bool {
 	return uint64(x.held+x.sharing)*uint64(than.cores) < uint64(than.held+than.sharing)*uint64(x.cores)
 }
 
-// capacity returns the cores of all workers, and the free ones of workers that may get new work.
+// capacity returns the cores of all workers, and the free cores of the workers that may get new work.
 func (m members) capacity() (cores, free uint32) {
 	for _, x := range m {
 		cores += x.cores

@@ -23,10 +23,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// few is enough seeds here: these tests cover only the manager's tasks, and package scenarios covers the protocol.
+// few has few seeds, which is enough here: these tests cover only the manager's tasks, and package scenarios covers the
+// protocol.
 var few = simtest.Options{Seeds: 20}
 
-// stage is a manager and a peer whose script plays both its gate and its worker "w".
+// stage is a manager and a peer whose script plays both its gate and its worker "w". Its fields set how the gate and
+// the worker respond, and record the requests that they get.
 type stage struct {
 	peer    *sim.Node // plays the gate and the workers
 	run     *check.Run
@@ -34,50 +36,50 @@ type stage struct {
 	program *Manager // the Manager that the node runs
 	env     core.Env
 	node    *rpc.Node
-	seen    roletest.Recorder
+	seen    roletest.Recorder // the facts that the manager has noted
 	world   sim.Config
 	alive   bool // the worker sends heartbeats
 
-	answered core.Instant // when the last acknowledged heartbeat was sent
-	closed   []core.Instant
+	answered core.Instant   // when the last acknowledged heartbeat was sent
+	closed   []core.Instant // when each request in closes arrived
 	closes   []protocol.CloseStream
 	results  []protocol.Result
-	holding  bool // the gate does not respond to requests to close an attempt
-	final    bool // Final in the response to a close
-	next     bool // Next in the response to a close
-	left     time.Duration
+	holding  bool          // the gate does not respond to requests to close an attempt
+	final    bool          // Final in the response to a close
+	next     bool          // Next in the response to a close
+	left     time.Duration // Left in the response to a close
 
-	adopt                []string // jobs that the gate names
-	late                 bool     // the script registers the worker
+	adopt                []string // the jobs that the gate tells the manager to adopt
+	late                 bool     // the worker is not registered before the script begins
 	silent               bool     // the worker responds to no run request
 	deaf                 int      // the number of stop requests that the worker ignores
 	configure            func(*Config)
-	running              protocol.Running
-	refuseRun            error // the worker's response to run requests, if it refuses them
+	running              protocol.Running // the worker's response to run requests
+	refuseRun            error            // the worker's response to run requests, if it refuses them
 	runs                 []protocol.Run
-	ranAt                []core.Instant
-	nexts                []protocol.NextAttempt
-	counts               []stats.Counts // of closed attempts
-	nextAt               []core.Instant
-	refuseNext           bool
-	holdNext             bool
+	ranAt                []core.Instant         // when each request in runs arrived
+	nexts                []protocol.NextAttempt // the requests for a successor
+	counts               []stats.Counts         // the counts in the manager's reports of refused streams
+	nextAt               []core.Instant         // when each request in nexts arrived
+	refuseNext           bool                   // the gate refuses requests for a successor
+	holdNext             bool                   // the gate does not respond to requests for a successor
 	stops                []protocol.Stop
 	extends              []protocol.Extend
-	waits                []string // what the manager reported to wait for during shutdown
-	beatIn               protocol.ManagerHeartbeat
-	gateSilent           bool                // the gate responds to no registration and no heartbeat
-	leads                *protocol.GateHello // overrides the gate's response to registrations
-	replaced             bool                // the gate knows another manager: heartbeats are refused
-	unanswered           bool                // the gate responds to no registration
-	given                uint64              // the manager's incarnation, if it is not 1
-	slowRun              time.Duration       // how long the worker takes to respond to a run request
-	level                backpressure.Level  // the gate's backpressure level
-	gateBoot             uint64              // boot id in the gate's responses to heartbeats, if it is not 3
-	opened               protocol.NextOpened // Plan and Ahead in the response to a request for a successor
-	pulse                jobclock.Pulse      // sent in the gate's responses to heartbeats
-	lostResults          int                 // the number of results that get no response
-	beats, registrations int                 // how many the manager has sent
-	helloIn              protocol.ManagerHello
+	waits                []string                  // what the manager reported to wait for during shutdown
+	beatIn               protocol.ManagerHeartbeat // the manager's last heartbeat
+	gateSilent           bool                      // the gate responds to no registration and no heartbeat
+	leads                *protocol.GateHello       // overrides the gate's response to registrations
+	replaced             bool                      // the gate knows another manager: heartbeats are refused
+	unanswered           bool                      // the gate responds to no registration
+	given                uint64                    // the manager's incarnation, if it is not 1
+	slowRun              time.Duration             // how long the worker takes to respond to a run request
+	level                backpressure.Level        // the gate's backpressure level
+	gateBoot             uint64                    // boot id in the gate's responses to heartbeats, if it is not 3
+	opened               protocol.NextOpened       // Plan and Ahead in the response to a request for a successor
+	pulse                jobclock.Pulse            // sent in the gate's responses to heartbeats
+	lostResults          int                       // the number of results that get no response
+	beats, registrations int                       // how many the manager has sent
+	helloIn              protocol.ManagerHello     // the manager's last registration
 	relays               []protocol.Relay
 	marks                []protocol.Marks
 	slow                 time.Duration // how long the gate takes to respond to a registration
@@ -295,7 +297,7 @@ func dispatchOf(job string, cores, token uint64) *protocol.Dispatch {
 	}
 }
 
-// start dispatches and opens a job with the given number of cores.
+// start dispatches a job with the given number of cores, and opens its first attempt on the worker "w".
 func (s *stage) start(job string, cores uint64) {
 	_, err := s.dispatch(job, cores, 5)
 	require.NoError(s.run, err)
@@ -310,6 +312,7 @@ func streamOf(job string) stats.Stream {
 	return stats.Stream{Job: job, Datacenter: "dc", Workflow: "wf", Attempt: 1}
 }
 
+// ended has the worker report that the job's attempt has completed.
 func (s *stage) ended(job string) {
 	_, err := call[protocol.Taken](s, protocol.MethodAttemptEnded, &protocol.Ended{
 		Stream: streamOf(job), Worker: "w", Incarnation: 1, State: protocol.EndCompleted,
@@ -347,7 +350,7 @@ func TestAWorkerThatIsBackInTimeLosesNothing(t *testing.T) {
 	})
 }
 
-func TestARestartedWorkerContinuesNothing(t *testing.T) {
+func TestTheAttemptsOfARestartedWorkerAreClosedAtOnce(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start("j", 1)
@@ -380,8 +383,8 @@ func TestCoresAreNotGivenTwiceToAWorkerThatComesBack(t *testing.T) {
 	})
 }
 
-// The worker is lost after the dispatch, but before the gate's Open request arrives.
-// The gate may have opened the attempt, so a new manager would start it beside the other job.
+// The worker is lost after the dispatch, but before the gate's Open request arrives. The gate may have opened the
+// attempt, and would then have a new manager start it. So its cores must not go to another job.
 func TestAnAttemptThatIsLostBeforeItsOpeningKeepsItsCores(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {

@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/role"
 )
 
-// Cores returns how many cores its workers offer, and how many of them no load uses. Any goroutine may call it.
+// Cores returns how many cores the manager's workers offer, and how many of them no load uses. Any goroutine may call
+// it.
 func (m *Manager) Cores() (all, free uint32) { return m.cores.Load(), m.free.Load() }
 
 // Ready returns nil if the manager leads its datacenter, or stands by to do so, and otherwise why it cannot. Any
@@ -21,7 +22,7 @@ func (m *Manager) Ready() error {
 // workers counts the workers by state.
 type workers struct {
 	live, suspected, lost, leaving atomic.Uint64
-	absences                       absences
+	absences                       absences // the workers that were recently silent, were lost or have left
 }
 
 func (w *workers) set(all members) {

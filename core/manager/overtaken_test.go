@@ -13,7 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// registerCrashed sends the registration of a process of worker w that has crashed since, and responds to nothing.
+// registerCrashed sends a registration from a process of worker w that has crashed since, and so responds to nothing.
+//
+// The tests of this file are about messages that arrive late, or out of order.
 func (s *stage) registerCrashed() {
 	endpoint, err := s.env.Listen("tcp", "p:2")
 	require.NoError(s.run, err)
@@ -36,15 +38,16 @@ func TestALateRegistrationOfACrashedWorkerDisplacesNobody(t *testing.T) {
 func TestALateRegistrationDoesNotKeepOutAWorkerThatWasGivenUp(t *testing.T) {
 	playAll(t, stage{}, func(_ *check.Run, s *stage) {
 		s.alive = false
-		s.sleep(certain + 2*time.Second)
+		s.sleep(certain + 2*time.Second) // after this long, the silent worker has certainly been given up
 		s.registerCrashed()
 		s.sleep(10 * time.Second)
 		s.register(1)
 	})
 }
 
-// An Open request that arrives before the Adopt request of its share is applied after the adoption.
-// The gate built the Adopt request before it opened the share, and repeats both requests until they are acknowledged.
+// The gate sends Adopt to hand a running job to a new manager, and Open to let the attempts of a share start. Here it
+// has built the Adopt request before it opened the share, and repeats both requests until they are acknowledged. An
+// Open request that arrives first is applied after the adoption.
 func TestAnOpeningThatOvertakesAnAdoptionIsKept(t *testing.T) {
 	unopened := func(s *stage) *protocol.Adopt {
 		adopt := s.adoption()
@@ -102,7 +105,8 @@ func TestNoLoadStartsWhileWorkersAreToldThatThereIsNoGate(t *testing.T) {
 	})
 }
 
-// The response to the request may overtake the heartbeat that says that the worker leaves.
+// A worker that is shutting down declines a run request. Its response may overtake the heartbeat that says that the
+// worker leaves.
 func TestAWorkerThatDeclinesIsNotChosenAgain(t *testing.T) {
 	left := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}
 	playAll(t, stage{running: left, next: true, left: time.Minute}, func(r *check.Run, s *stage) {

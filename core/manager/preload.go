@@ -16,21 +16,22 @@ const (
 	// maxSmallTarget is the size in bytes up to which a workflow's target (load.Target) is sent only within the request
 	// to run it. A larger target is sent ahead: see delivery.
 	maxSmallTarget = 16 << 10
-	// maxDispatchHold is how long a dispatch waits for its deliveries, so that on a fast link the gate need not repeat
-	// the dispatch.
+	// maxDispatchHold is how long a dispatch, the gate's request to start a workflow, waits for its deliveries. On a
+	// fast link the gate then need not repeat the dispatch.
 	maxDispatchHold = time.Second
-	// deliveryLifetime is how long a delivery lasts after the latest dispatch that needed it. Its job may have ended.
+	// deliveryLifetime is how long a delivery lasts after the latest dispatch that needed it. After that, it is
+	// dropped, because its job may have ended.
 	deliveryLifetime = 30 * time.Second
 )
 
-// delivery is the transfer of a workflow's large target, such as its data file, to a worker. The response to the gate's
-// dispatch waits for all deliveries. Otherwise the workers would start one after the other, while the job's deadline
-// runs.
+// delivery is the transfer of a workflow's large target (its request definitions and data file) to a worker. The
+// response to the gate's dispatch waits for all deliveries. Otherwise the workers would start one after the other,
+// while the job's deadline runs.
 type delivery struct {
 	job, workflow string
 	worker        *member
 	neededAt      core.Instant
-	// ended also opens after an error. The later request to run the attempt deals with the failure.
+	// ended opens when the transfer has succeeded or failed. The later request to run the attempt deals with a failure.
 	ended  *core.Latch
 	cancel context.CancelFunc
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// The gate repeats a refused dispatch every second. If each refusal leaked a core, none would soon be left.
+// A dispatch is the gate's request to run a workflow, and a refused dispatch must allocate nothing. The gate repeats it
+// every second, so if each refusal leaked a core, none would soon be left.
 func TestARefusedDispatchTakesNothing(t *testing.T) {
 	for _, refusal := range []struct {
 		why   string
@@ -46,13 +47,14 @@ func TestARefusedDispatchTakesNothing(t *testing.T) {
 	}
 }
 
-// The successor of a lost attempt gets its cores before the gate is asked for it.
+// The manager allocates cores for the successor of a lost attempt before it asks the gate to approve the successor. If
+// the gate refuses, the manager must free these cores.
 func TestASuccessorThatTheGateRefusesHasNoCores(t *testing.T) {
 	set := stage{next: true, left: time.Minute, refuseNext: true}
 	playAll(t, set, func(r *check.Run, s *stage) {
 		s.start("j", 2)
-		s.second(2)
-		s.alive = false
+		s.second(2)     // registers a second worker with two cores
+		s.alive = false // the first worker stops its heartbeats
 		s.sleep(30 * time.Second)
 		require.Len(r, s.nexts, 1)
 		_, err := s.dispatch("k", 2, 5)

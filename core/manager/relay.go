@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// buffer holds the reports that wait to be relayed, unmerged and in order of arrival. The manager's task owns it.
+// buffer holds the workers' reports that wait to be relayed to the gate, unmerged and in order of arrival. A relay is a
+// message with a batch of reports. The manager's task owns the buffer.
 type buffer struct {
 	reports []protocol.Report
 	sizes   []int // of the reports, in bytes on the wire
@@ -71,8 +72,8 @@ func (b *buffer) untilFlush(now core.Instant) time.Duration {
 	return b.dueAt.Sub(now)
 }
 
-// report buffers a worker's report, or drops it whole: the worker sends it again, because none of it was marked
-// durable.
+// report buffers a worker's report, or drops it whole. Dropping is safe: the worker resends entries until the gate
+// acknowledges them as durable.
 func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 	arrived := m.env.Now()
 	m.commands.Offer(func() {
@@ -111,7 +112,7 @@ func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 	})
 }
 
-// relayAfter returns how long the first report waits for others.
+// relayAfter returns how long the first report in the buffer waits for more reports to join its relay.
 func (m *Manager) relayAfter() time.Duration {
 	switch {
 	case m.env.Rare("manager/relays-at-once"):
@@ -165,7 +166,7 @@ func (m *Manager) timesOf(reports []protocol.Report, now core.Instant) (times []
 					m.correctTiming(j, reports[i].Times[ofWorker].Earliest)
 				}
 				times = append(times, j.timing.Load().clock.TimeOf(id, now))
-			case ofWorker >= 0: // the job is not adopted yet
+			case ofWorker >= 0: // this manager has not taken the job over yet, so it passes the worker's time on
 				times = append(times, reports[i].Times[ofWorker])
 			}
 		}
@@ -207,8 +208,8 @@ func (m *Manager) relayLoop() {
 	}
 }
 
-// gateMarks forwards marks to their workers; consecutive marks for one worker go in one message. They are never
-// held back.
+// gateMarks forwards marks, the gate's acknowledgements of entries, to their workers at once. Consecutive marks for one
+// worker go in one message.
 func (m *Manager) gateMarks(_ core.Address, in *protocol.Marks, _ rpc.Responder) {
 	m.commands.Offer(func() {
 		for i := range in.Marks {

@@ -15,14 +15,14 @@ import (
 // statement is this datacenter's result for a share, and whether the gate has it. The manager's task owns it.
 type statement struct {
 	current protocol.Result
-	exists  bool
-	taken   uint64 // the last Result.Count that the gate has acknowledged
+	exists  bool   // current is set
+	taken   uint64 // the highest version of the result (Result.Count) that the gate has acknowledged
 	sending bool   // a task is sending current to the gate
-	sends   uint64
+	sends   uint64 // how often a result has been sent, retries included
 }
 
 // updateResult sets the result of a share, once all its attempts have ended. A result that changes gets the next
-// number.
+// version number (Result.Count).
 func (m *Manager) updateResult(s *share) {
 	if !s.opened || !s.allEnded() {
 		return
@@ -41,6 +41,7 @@ func (m *Manager) updateResult(s *share) {
 	}
 }
 
+// equal reports whether two results are the same, apart from the number of the try that sent them.
 func equal(a, b protocol.Result) bool {
 	a.Send, b.Send = 0, 0
 	return string(wire.Marshal(&a)) == string(wire.Marshal(&b))

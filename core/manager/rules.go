@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// rules are the invariants and obligations of a manager. They are nil in production.
+// rules checks the invariants and obligations of a manager in simulated runs. In production it is a nil pointer.
 type rules struct {
 	*duty.Rules
 	m     *Manager
@@ -75,6 +75,8 @@ func (r *rules) beliefs() {
 	}
 }
 
+// checkStanding checks the manager's standing, which is its state towards the gate, and the copies of the manager's
+// state that other tasks read.
 func (r *rules) checkStanding() {
 	m := r.m
 	if m.standing.phase == standby && len(m.jobs)+len(m.members)+len(m.expected)+len(m.relay.reports) > 0 {
@@ -184,6 +186,8 @@ func (r *rules) jobEnded(j *job) {
 	}
 }
 
+// oweStop adds the obligation to send worker x a Stop for a job. task is the prefix of the name of the task that must
+// send it: "stop/", or "stray/" for stray load, which belongs to a job that no gate knows.
 func (r *rules) oweStop(task, job string, x *member) {
 	to, ofJob := x.address, duty.Where(func(in *protocol.Stop) bool { return in.Job == job })
 	r.calls.Owe(r, duty.Owed{
@@ -221,6 +225,7 @@ func (r *rules) stated(s *share) {
 // rounding is by how much two deadlines may differ and still count as the same.
 const rounding = 2 * time.Millisecond
 
+// calling checks a call that the manager is about to make.
 func (r *rules) calling(c duty.Call) {
 	switch in := c.Request.(type) {
 	case *protocol.CloseStream, *protocol.NextAttempt, *protocol.Result, *protocol.Refused:
@@ -242,6 +247,7 @@ func (r *rules) calling(c duty.Call) {
 	}
 }
 
+// returned records the responses to the manager's pings and to its registration with the gate.
 func (r *rules) returned(c duty.Call) {
 	if _, is := c.Request.(*registration.Ping); is && registration.IsAlive(c.Err) {
 		r.alive = append(r.alive, c.To)
@@ -298,7 +304,8 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 	}
 }
 
-// checkShutdown checks and returns the member whose call is acknowledged.
+// checkShutdown checks that a worker whose heartbeat or registration is acknowledged is a member, and is marked as
+// leaving if it has announced its shutdown. It returns the member.
 func (r *rules) checkShutdown(worker string, leaving bool) *member {
 	x := r.m.members.find(worker)
 	if x == nil || leaving && !x.leaving {

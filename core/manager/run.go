@@ -11,8 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// run starts a task that asks a worker to run an attempt, or asks how the attempt ended. The task repeats the request
-// until the worker responds or the attempt is over. The worker may already be running the attempt meanwhile.
+// run starts a task that asks a worker to run an attempt, or asks how the attempt ended; the event e says which. The
+// task repeats the request until the worker responds or the attempt is over. The worker may already be running the
+// attempt meanwhile.
 func (m *Manager) run(a *attempt, e attemptEvent) {
 	x := m.workerOf(a)
 	if x == nil {
@@ -74,7 +75,7 @@ func (m *Manager) callRun(
 			}
 			return nil
 		})
-		// Build the request after the transfer, because its heartbeat stamp and its times must be current.
+		// Build the request after the upload of the target, because its times and its heartbeat stamp must be current.
 		ctx, cancel, err := m.node.Preload(ctx, to, core.Normal, &a.share.workflow.Target)
 		defer cancel()
 		if err != nil {
@@ -96,8 +97,8 @@ func (m *Manager) callRun(
 	return how, d, err
 }
 
-// runAnswered handles a worker's response. NotFound comes from a process with another incarnation, and is ignored: the
-// registration of that process will show that the worker was replaced.
+// runAnswered handles a worker's response to callRun. It ignores NotFound, which means that the worker has restarted:
+// the manager learns that the attempt is lost when the new process registers.
 func (m *Manager) runAnswered(a *attempt, how protocol.Running, deadline core.Instant, err error) {
 	j, queried := a.share.job, a.state == stateQueried
 	a.apply(workerAnswers)

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// heartbeat sends a heartbeat of the worker "w". A stage is a real manager, with a script that plays its gate and its
+// workers. NoGate in the reply says that the gate is gone, so the worker must stop its load.
 func (s *stage) heartbeat() protocol.ManagerReply {
 	reply, err := call[protocol.ManagerReply](s, protocol.MethodWorkerHeartbeat,
 		&protocol.WorkerHeartbeat{Worker: "w", Incarnation: 1})
@@ -60,7 +62,7 @@ func TestAManagerWhoseGateWasNeverThereStopsWhatItsWorkersRun(t *testing.T) {
 }
 
 // Workers keep the silence timeout that they got with an attempt, even after their manager restarts with other
-// settings.
+// settings. So the new manager, which adopts the job, must wait that long before it asks for a successor (s.nexts).
 func TestAShareKeepsTheSilenceThatItWasSplitWith(t *testing.T) {
 	const theirs = 40 * time.Second
 	set := stage{late: true, adopt: []string{"j"}, next: true, left: 5 * time.Minute}
@@ -69,7 +71,7 @@ func TestAShareKeepsTheSilenceThatItWasSplitWith(t *testing.T) {
 		adopted.Shares[0].Split.Silence = theirs
 		adopted.Shares[0].Attempts[0].Final = true
 		s.adoptNow(adopted)
-		s.second(2)
+		s.second(2)               // registers a second worker, with two cores
 		s.sleep(42 * time.Second) // 43 s after the boot of the manager
 		require.Empty(r, s.nexts)
 		s.sleep(3 * time.Second)

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// gateStandby handles the gate's response that another manager leads. Until that changes, this one registers again at
-// every heartbeat.
+// gateStandby handles the gate's response that another manager leads. While it is a standby, this manager registers
+// again at every heartbeat.
 func (m *Manager) gateStandby(gate *gateLink, sent core.Instant) {
 	m.contact.Answered(m.env)
 	if gate.phase != standby {
@@ -26,8 +26,8 @@ func (m *Manager) standBy() {
 	m.forgetAll()
 }
 
-// beginTerm prepares this manager for leading. It sets leadsSince, the time until which earlier managers may still
-// respond to workers that do not register here.
+// beginTerm prepares this manager for leading. It sets leadsSince to the time until which the previous leaders may
+// still respond to workers that have not registered with this manager.
 func (m *Manager) beginTerm(hello *protocol.GateHello) {
 	if m.standing.phase != standby && m.term == hello.Term && m.gateBoot == hello.GateBoot {
 		return
@@ -55,7 +55,8 @@ func (m *Manager) forgetAll() {
 		x.removed.Store(true)
 	}
 	for i := range m.lostWorkers {
-		m.lostWorkers[i].answeredAt = 0 // another manager may respond to this worker from now on
+		// This worker was declared lost. Another manager may respond to it from now on.
+		m.lostWorkers[i].answeredAt = 0
 	}
 	m.jobs, m.waiting, m.awaited, m.members, m.expected = nil, nil, nil, nil, nil
 	m.awaitsJobs.Store(false)
@@ -63,9 +64,9 @@ func (m *Manager) forgetAll() {
 	m.publish()
 }
 
-// refuseWorkers returns why the manager responds to no workers, or nil. several means that the worker knows several
-// managers. Such a worker is also refused once no gate has responded for too long: the gate may have chosen another
-// leader, which waits until this manager has certainly stopped responding.
+// refuseWorkers returns the error with which the manager refuses a worker's call, or nil. several means that the worker
+// knows several managers. Such a worker is also refused once no gate has responded for too long: the gate may have
+// chosen another leader, which waits until this manager has certainly stopped responding.
 func (m *Manager) refuseWorkers(several bool) error {
 	switch {
 	case m.standing.phase == standby:

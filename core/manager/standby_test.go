@@ -13,6 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// In these tests, a stage scripts the manager's gate and its worker "w"; stage.leads is the gate's response to a
+// registration. The constant certain is the time after which a worker without acknowledged heartbeats has certainly
+// stopped.
 func TestAManagerThatStandsByHasNoWorkersUntilItLeads(t *testing.T) {
 	set := stage{late: true, leads: &protocol.GateHello{GateBoot: 3, Standby: true}, next: true, left: time.Minute}
 	playAll(t, set, func(r *check.Run, s *stage) {
@@ -82,7 +85,8 @@ func TestAManagerDoesNotWaitForeverForAJobThatHasEnded(t *testing.T) {
 	})
 }
 
-// A registration that was delayed on its way can reach the next gate, which then responds to heartbeats.
+// A registration that was delayed on its way can reach the next gate, which then responds to heartbeats. The manager
+// must still ask that gate which jobs it is to adopt.
 func TestAManagerAsksANewGateWhichJobsAreLeftToExpect(t *testing.T) {
 	playAll(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("k", 1, 5)

@@ -6,15 +6,15 @@ type phase uint8
 const (
 	joining   phase = iota // no gate has responded to its registration yet
 	standby                // another manager leads; this one registers again at every heartbeat
-	leading                // it is registered, and the gate has named the jobs of earlier managers
+	leading                // it is registered, and the gate has listed the jobs that earlier managers had
 	rejoining              // it leads and registers again; the response may reset its state
 )
 
-// standing is the state of a manager towards the gate. The gate task and the manager's task each have a copy. The gate
-// task applies each event first, and then passes it to the manager's task.
+// standing is the state of a manager towards the gate. The task that talks to the gate and the manager's main task each
+// have a copy. The first of them applies each event, and then passes it to the main task.
 type standing struct {
 	phase    phase
-	gateLost bool // no response for the gate timeout, in whichever phase: load stops
+	gateLost bool // the gate has not responded for GateTimeout, so load stops; in any phase
 }
 
 // gateEvent is something that changes a standing.

@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A manager's phase says whether it leads its datacenter. Its standing is the phase, and whether the gate is lost. Each
+// row of the table has the phases that follow one phase, in the order of events.
 func TestThePhaseAfterEachEvent(t *testing.T) {
 	events := [...]gateEvent{
 		registrationDue, registrationAnswered, heartbeatAnswered, toldToStandBy, gateTimedOut,
@@ -74,6 +76,8 @@ func TestTheStateOfAnAttemptAfterEachEvent(t *testing.T) {
 	}
 }
 
+// The method after updates which of an attempt's entries have passed through the manager; its argument says whether the
+// new entry is the last one. An earlier entry that is resent must not undo lastEntry.
 func TestAnEntryThatIsSentAgainDoesNotHideTheLastOne(t *testing.T) {
 	require.Equal(t, someEntries, noEntry.after(false))
 	require.Equal(t, lastEntry, noEntry.after(true))

@@ -17,14 +17,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// stopKeeper holds job cancellations ("orders") until a gate has stored them in its ledger. See package stops.
+// stopKeeper holds job cancellations ("orders") until a gate has stored them in its ledger. See package stops. The gate
+// task is Manager.gateLoop, which keeps the manager registered at the leading gate.
 type stopKeeper struct {
 	orders atomic.Pointer[stops.List] // set by the manager's task
 	// leaderless means that a gate may be alive, but none acknowledges this manager. The gate task sets it.
 	leaderless atomic.Bool
-	exchanging atomic.Bool // the task that calls the gates is running
-	interim    interim.Board
-	// round opens when the latest calls of that task have ended. It is nil before the first ones.
+	exchanging atomic.Bool   // the task that calls the gates is running
+	interim    interim.Board // the running totals that workers send while no gate acknowledges their entries
+	// round opens when the latest calls of the exchanging task have ended. It is nil before that task's first calls.
 	round atomic.Pointer[core.Latch]
 }
 
@@ -38,7 +39,8 @@ func (k *stopKeeper) needsGates(now core.Instant) bool {
 // Workers send such running totals while no gate acknowledges their entries: see measured.Interim.
 const gatherFor = 500 * time.Millisecond
 
-// requests returns what every gate is to be sent now. Interim totals may be large, so orders do not travel with them.
+// requests returns what is to be sent to every gate now. Interim totals may be large, so the orders go in a separate
+// request.
 func (k *stopKeeper) requests(now core.Instant) (all []*stops.Request) {
 	if k.hasOrdersToExchange() {
 		all = append(all, &stops.Request{Orders: k.orders.Load()})
@@ -50,7 +52,7 @@ func (k *stopKeeper) requests(now core.Instant) (all []*stops.Request) {
 }
 
 // keepInterim stores the interim totals of a worker's attempts. A manager that has started while no gate leads cannot
-// know whose attempts they are.
+// know which worker an attempt belongs to, so it accepts all totals.
 func (m *Manager) keepInterim(in *protocol.Report) {
 	for i := range in.Interim {
 		a := m.find(in.Interim[i].Stream)
@@ -134,7 +136,8 @@ func (m *Manager) keepStops(more *stops.List) {
 	}
 }
 
-// keepStopsOfWorker stores the orders that a worker passes on. A worker with a certificate must prove each of them.
+// keepStopsOfWorker stores the orders that a worker passes on. From a worker with a certificate, it accepts only orders
+// that a gate has signed.
 func (m *Manager) keepStopsOfWorker(orders *stops.List, worker *core.Peer) {
 	m.keepStops(orders.Without(func(o stops.Order) bool {
 		if worker == nil || m.stops.orders.Load().Has(o) || o.IsOfGate(m.endpoint) {
@@ -158,10 +161,12 @@ func (m *Manager) obeyStops(j *job) {
 	m.end(j)
 }
 
-// sendStops sends the orders to a worker that is refused, and so gets no reply with them. Its load runs on for a while,
-// and it may be the only node that is left to tell the next leader.
+// sendStops sends the orders to a worker whose call the manager refuses, and which therefore gets no reply with the
+// orders. The worker's load runs on for a while, and the worker may be the only node that is left to tell the next
+// leader of the orders.
 func (m *Manager) sendStops(worker core.Address) {
 	if orders := m.stops.orders.Load(); orders != nil {
-		_ = rpc.Notify(m.ctx, m.node, worker, core.Critical, stops.WorkerMethod, orders) // its next call repeats this
+		// The worker's next call makes the manager send them again.
+		_ = rpc.Notify(m.ctx, m.node, worker, core.Critical, stops.WorkerMethod, orders)
 	}
 }

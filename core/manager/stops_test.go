@@ -75,7 +75,7 @@ func TestAWorkerThatIsRefusedStillGetsTheOrders(t *testing.T) {
 func TestAManagerLeavesAStandbyOnlyAfterItsExchangeOfStops(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
 		m, hasLeft := s.program, false
-		round := core.NewLatch(m.env)
+		round := core.NewLatch(m.env) // opens when the manager's exchange of cancellations has ended
 		m.stops.round.Store(round)
 		m.env.Go("leave", func() {
 			m.leaveStandby(rpc.StandBy)

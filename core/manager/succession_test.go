@@ -15,6 +15,10 @@ import (
 )
 
 // Each of these happens while the gate has not responded to the request for a successor.
+//
+// The fixture stage (node_test.go) plays the gate and the worker "w". s.cutOff makes the worker end its attempt early,
+// with load left for a successor. s.register(2) registers a new process under the worker's name. s.nexts and s.closes
+// have the manager's requests to open a successor and to close an attempt.
 func TestWhatHappensWhileASuccessorIsRequested(t *testing.T) {
 	set := stage{next: true, left: time.Minute, holdNext: true, leads: inTerm(1)}
 	script := func(name string, f func(r *check.Run, s *stage)) {
@@ -72,6 +76,9 @@ func TestAManagerThatStandsByForgetsWhatIsOutOfDate(t *testing.T) {
 	})
 }
 
+// stoppedBy adds the duration "certain" to the manager's last response to a worker's heartbeat. If it has sent none in
+// this term, it counts from the start of the term, unless the workers are known to have ended before the manager
+// booted.
 func TestWhenAWorkerHasCertainlyStopped(t *testing.T) {
 	const second = core.Instant(time.Second)
 	m := &Manager{
@@ -125,6 +132,7 @@ func TestAWorkerThatIsLostBeforeTheOpenRequestHasSentNothing(t *testing.T) {
 	})
 }
 
+// ended is whether the gate has acknowledged the end of the attempt's stream. If it has, no close is needed.
 func TestOnlyAnAttemptThatTheGateMayLackIsClosedWhenItsWorkerIsLost(t *testing.T) {
 	for ended, closes := range map[bool]int{true: 0, false: 1} {
 		playExact(t, stage{}, func(r *check.Run, s *stage) {
@@ -156,7 +164,7 @@ func TestAnAdoptedShareThatWasNotOpenedWaitsForItsWorker(t *testing.T) {
 			s.sleep(s.program.config.giveUp() - 2*time.Second)
 			require.Empty(r, s.closes)
 			if returns {
-				s.second(1)
+				s.second(1) // another worker registers, with one core
 			}
 			s.sleep(time.Second + moment)
 			require.Equal(r, returns, len(s.runs) == 1)
@@ -183,7 +191,7 @@ func (s *stage) cores() (cores []uint32) {
 	return append(cores, held, sharing)
 }
 
-func TestWorkflowsYieldTheirCoresAndInheritThoseThatBecomeFree(t *testing.T) {
+func TestWorkflowsShareCoresAndTakeOverCoresThatBecomeFree(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
 		s.dispatchAs("a", 1)
 		s.dispatchAs("b", 1)
@@ -198,6 +206,9 @@ func TestWorkflowsYieldTheirCoresAndInheritThoseThatBecomeFree(t *testing.T) {
 	})
 }
 
+// The manager adopts two attempts. The first has no core of its own, and the second has "beside" cores. If neither has
+// a core, they get the free cores, and a new job is refused. Otherwise they share one core, and the new job gets the
+// other.
 func TestAdoptedLoadThatSharedCoresGetsOneBeforeAnotherJobDoes(t *testing.T) {
 	for beside, want := range map[uint32][]uint32{0: {1, 1, 2, 0}, 1: {0, 1, 2, 1}} {
 		playExact(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
@@ -250,7 +261,7 @@ func TestCoresAreNotedWhenTheyAreAssignedAllocatedAndFreed(t *testing.T) {
 	})
 }
 
-func TestAWorkerThatWasGivenUpIsNoLongerCalled(t *testing.T) {
+func TestALostWorkerGetsNoMoreStopRequests(t *testing.T) {
 	playExact(t, stage{deaf: 1000}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(moment)

@@ -31,7 +31,8 @@ func afterClose(end protocol.EndState, confirming bool, closed protocol.StreamCl
 	return end, closed.Next
 }
 
-// awaitSuccessor makes a closed attempt wait for another to run the remainder, until nothing of the plan is left.
+// awaitSuccessor makes a closed attempt wait for another attempt to run the remainder. left is the time until the plan
+// ends.
 func (m *Manager) awaitSuccessor(a *attempt, left time.Duration) {
 	a.apply(remainderLeft)
 	a.successor = &successor{endsAt: m.env.Now().Add(left)}
@@ -92,8 +93,8 @@ func (m *Manager) openSuccessor(a *attempt, x *member) {
 		func(r response[protocol.NextOpened]) { m.successorOpened(a, r.reply, r.at, r.err) })
 }
 
-// successorOpened replaces the closed attempt by the one that the gate opened, and has it run. It may be too late: the
-// new worker may be lost by now, or the job may have ended.
+// successorOpened replaces the closed attempt by the attempt that the gate has opened, and asks the worker to run it.
+// It may be too late: the new worker may be lost by now, or the job may have ended.
 func (m *Manager) successorOpened(a *attempt, opened protocol.NextOpened, answered core.Instant, err error) {
 	j := a.share.job
 	switch {

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// awaitAdoptions takes from a registration's response the names of the jobs that an earlier manager may have known.
+// awaitAdoptions notes the jobs that the gate has named in its response to a registration. An earlier manager may have
+// run them, and the gate sends each in an adoption request.
 func (m *Manager) awaitAdoptions(jobs []string) {
 	m.expected = slices.DeleteFunc(slices.Clone(jobs), func(id string) bool {
 		j := m.job(id)
@@ -49,7 +50,8 @@ func (m *Manager) unready() error {
 	return nil
 }
 
-// unknown returns the error for something that is not known here, or not yet.
+// unknown returns the error for something that this manager does not know: Busy if it may still learn of it, and
+// otherwise NotFound.
 func (m *Manager) unknown(what string) error {
 	if !m.synced() {
 		return m.notSynced()

@@ -10,10 +10,11 @@ import (
 
 // timing is what workers need to count a job's requests in the right windows.
 type timing struct {
-	clock  jobclock.Bounds
+	clock  jobclock.Bounds // the job's clock, as an earliest and a latest time
 	warmUp time.Duration
 	stamp  core.Instant // when the manager sent the heartbeat to which the gate's reading of the clock refers
-	// lead is how far followWorker has advanced the clock. catchUp subtracts it, so no suspension counts twice.
+	// lead is how far followWorker has advanced the clock. catchUp subtracts it, so that no suspension of this machine
+	// is corrected twice.
 	lead time.Duration
 	// doubted means that clock is from a gate that has just restored the job, and may be wrong: see correctTiming.
 	doubted bool
@@ -54,8 +55,8 @@ func (m *Manager) catchUp(lost time.Duration, before core.Instant) {
 	}
 }
 
-// maxWorkerLead is how far a worker can be ahead of a manager that was suspended. The worker's load stops long before
-// that, so an entry beyond it is wrong.
+// maxWorkerLead is how far a worker's time can be ahead of the job's clock on a manager that was suspended. The
+// worker's load stops long before that, so an entry that is further ahead is wrong.
 const maxWorkerLead = time.Minute
 
 // followWorker moves the job's clock forward to the time of a worker's entry. This corrects for a suspension of this

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// The test is about the job's clock. The gate's reading is an hour ahead of the workers. The manager follows the gate
+// only if the reading is Measured, which it is not after a restart of the gate.
 func TestANewManagerBelievesItsWorkersRatherThanARestartedGate(t *testing.T) {
 	for _, isMeasured := range []bool{false, true} {
 		playExact(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
@@ -35,6 +37,8 @@ func TestANewManagerBelievesItsWorkersRatherThanARestartedGate(t *testing.T) {
 	}
 }
 
+// The gate's pulse, its monotonic clock in the responses to heartbeats, jumps by a minute. So the manager concludes
+// that it was itself suspended, and advances the clocks of the jobs that it had before.
 func TestASuspensionAdvancesOnlyTheClocksThatWereReadBeforeIt(t *testing.T) {
 	playExact(t, stage{pulse: jobclock.Pulse{Source: 1}}, func(r *check.Run, s *stage) {
 		dispatch := func(job string) {

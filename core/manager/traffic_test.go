@@ -20,6 +20,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// notify sends a one-way message to the manager. The tests in this file play the manager's gate and its worker "w" by a
+// stage; see node_test.go.
 func (s *stage) notify(method string, message wire.Message) {
 	require.NoError(s.run, rpc.Notify(s.env.Context(), s.node, "m:1", core.High, method, message))
 }
@@ -38,7 +40,8 @@ func rareHeartbeats(c *Config) {
 	c.Heartbeat, c.Suspected, c.Dead, c.RelayEvery = time.Minute, 5*time.Minute, 5*time.Minute, time.Second
 }
 
-// asleep plays a script against a manager with rare heartbeats, whose worker sends only what the script says.
+// asleep plays a script against a manager that sleeps between events, because its heartbeats are rare. Its worker sends
+// only what the script says.
 func asleep(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 	t.Helper()
 	change := set.configure
@@ -73,6 +76,7 @@ func TestTheRelayDelayStartsAtTheFirstReportUnlessOneIsFinal(t *testing.T) {
 	})
 }
 
+// With its relayed reports, a manager tells the gate up to which window all workers have reported (Complete.Through).
 func TestCompleteThroughIsSentWhenItAdvances(t *testing.T) {
 	asleep(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
@@ -126,6 +130,7 @@ func TestAFullBufferRaisesTheLevelAtOnceAndDropsReports(t *testing.T) {
 	})
 }
 
+// Config.ExtraFill says how full a resource outside the manager is, from 0 to 1.
 func TestWorkersGetTheBackpressureOfTheGateAndOfExtraFill(t *testing.T) {
 	const unknown = backpressure.Reject + 1
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
@@ -146,7 +151,7 @@ func TestWorkersGetTheBackpressureOfTheGateAndOfExtraFill(t *testing.T) {
 
 func TestMarksGoToTheirWorkersInOneMessageEach(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
-		s.second(1)
+		s.second(1) // registers the worker "x"
 		marks := []protocol.Mark{
 			{Worker: "w", Incarnation: 1, Durable: 1}, {Worker: "w", Incarnation: 1, Durable: 2},
 			{Worker: "w", Incarnation: 2}, {Worker: "nobody"}, {Worker: "x", Incarnation: 7},
@@ -168,7 +173,7 @@ func TestWhatCannotBeSentIsCounted(t *testing.T) {
 	})
 }
 
-func TestAManagerFindsTheGateThatRespondsAndNamesIt(t *testing.T) {
+func TestManagerFindsAndLogsTheGateThatResponds(t *testing.T) { // only p:1 exists
 	playExact(t, stage{configure: func(c *Config) { c.Gate = "p:9,p:1" }}, func(r *check.Run, s *stage) {
 		require.Len(r, s.seen.Lines("INFO connected to the gate at p:1"), 1)
 		require.Equal(r, 1, s.registrations)
@@ -244,6 +249,8 @@ func TestAManagerWakesByItselfWhenThePlanOfAWaitingAttemptEnds(t *testing.T) {
 	})
 }
 
+// A worker that has lost its manager stops its load within giveUp of its last acknowledged heartbeat. Only then may a
+// successor start.
 func TestAManagerWakesByItselfWhenALostWorkerHasCertainlyStopped(t *testing.T) {
 	asleep(t, stage{next: true, left: time.Hour}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
@@ -256,7 +263,8 @@ func TestAManagerWakesByItselfWhenALostWorkerHasCertainlyStopped(t *testing.T) {
 	})
 }
 
-func TestAWorkerOfAnEndedJobIsAskedAtIntervals(t *testing.T) {
+// The manager repeats its run request, whose response tells whether the attempt has ended.
+func TestManagerPollsTheWorkerOfAnEndedJob(t *testing.T) {
 	asleep(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(time.Second)
@@ -286,6 +294,7 @@ func TestAStoppingManagerRelaysItsReportsAndDoesNotWaitForEndedShares(t *testing
 
 var pause = []load.Change{{At: 30 * time.Second, Action: load.Pause}}
 
+// open sends the gate's request to open the attempts of job j, with all changes of its plan so far.
 func (s *stage) open(changes []load.Change) error {
 	return s.send(protocol.MethodOpen, &protocol.Open{Job: "j", Token: 5, Workflow: "wf", Changes: changes})
 }
@@ -309,6 +318,8 @@ func TestChangesDuringARunRequestAreSentAfterItsResponse(t *testing.T) {
 	})
 }
 
+// A new manager adopts (takes over) the job in two messages. A pause that arrives between them must still reach the
+// share in the second message.
 func TestAChangeWaitsForTheAdoptionOfItsShare(t *testing.T) {
 	playExact(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		first, last := s.adoption(), s.adoption()

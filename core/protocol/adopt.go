@@ -10,12 +10,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// Adopt gives a job to a manager that does not know it, because its predecessor in the datacenter died or left. It
-// holds the gate's state of the datacenter's part. A manager that knows the job has already adopted it.
+// Adopt gives a job to a manager that does not know it, because the previous manager of the datacenter died or left. It
+// holds what the gate knows about the datacenter's part of the job. A manager that knows the job has already adopted
+// it.
 type Adopt struct {
 	Job      string
-	Token    uint64
-	GateBoot uint64
+	Token    uint64 // the gate's fencing token for the job
+	GateBoot uint64 // the gate's boot id
 	Windows  stats.Config
 	Deadline time.Duration // time until the job's deadline, when sent
 	Shares   []AdoptedShare
@@ -51,8 +52,8 @@ type AdoptedShare struct {
 	Workflow WorkflowSpec // its plan is the datacenter's share
 	Split    Split
 	Attempts []AdoptedAttempt // the current attempt of every shard; empty until attempts are opened
-	Measure  *measured.Rule   // as in Open, once attempts are opened
-	GivenUp  bool             // as in Open
+	Measure  *measured.Rule   // which requests count for thresholds; set once attempts are opened
+	GivenUp  bool             // the gate has given up the workflow, so its load must stop
 }
 
 // Fields implements wire.Message.
@@ -67,14 +68,14 @@ func (m *AdoptedShare) Fields(c *wire.Coder) {
 // AdoptedAttempt is a shard's current attempt as the gate knows it.
 type AdoptedAttempt struct {
 	Attempt Attempt
-	Elapsed time.Duration // elapsed time of the plan when sent, counted from the opening; 0 in a first attempt
+	Elapsed time.Duration // how much of the plan had elapsed when the message was sent; 0 in a first attempt
 	Final   bool          // the gate has applied the attempt's final entry
 	Closed  bool          // the attempt was closed before its final entry
 	Next    bool          // Closed, and a successor may run the rest of the plan
 	Left    time.Duration // with Next: time until nothing remains of the plan
 	Cores   uint32        // cores allocated on its worker; 0 in a first attempt, which has its shard's cores
-	Ahead   uint64        // as in load.Assignment
-	Done    string        // as in load.Plan
+	Ahead   uint64        // arrivals that earlier attempts may have sent beyond the plan; see load.Assignment
+	Done    string        // the iterations that each user has started on earlier workers; see load.Plan
 }
 
 // Fields implements wire.Message.

@@ -24,7 +24,7 @@ func (m *Change) Fields(c *wire.Coder) {
 	wire.Nested(c, 5, &m.Rate)
 }
 
-// Changed is the response. The change is stored, and takes effect one heartbeat interval of the gate later.
+// Changed is the response to a Change. The change is stored, and takes effect one heartbeat interval of the gate later.
 type Changed struct {
 	Workflows []WorkflowChange
 }

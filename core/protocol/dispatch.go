@@ -16,15 +16,15 @@ import (
 // attempts are opened.
 type Dispatch struct {
 	Job      string
-	Token    uint64
-	GateBoot uint64
-	Workflow WorkflowSpec  // its plan is this datacenter's share
-	Windows  stats.Config  // with every default filled in
-	Deadline time.Duration // time until the job's deadline, when sent
-	Manager  uint64        // as in Adopt
-	Clock    jobclock.Reading
-	WarmUp   time.Duration // the job's warm-up period
-	Owner    *stops.Owner  // the job's owner
+	Token    uint64           // the gate's fencing token for the job, as in the other messages of this file
+	GateBoot uint64           // the gate's boot id, which gates with the same ledger share
+	Workflow WorkflowSpec     // its plan is this datacenter's share
+	Windows  stats.Config     // with every default filled in
+	Deadline time.Duration    // time until the job's deadline, when sent
+	Manager  uint64           // the incarnation of the manager that is to take the job; others refuse it
+	Clock    jobclock.Reading // the job's time when the receiver's heartbeat arrived
+	WarmUp   time.Duration    // the job's warm-up period
+	Owner    *stops.Owner     // the job's owner
 }
 
 // Fields implements wire.Message.
@@ -45,9 +45,10 @@ func (m *Dispatch) Fields(c *wire.Coder) {
 type Split struct {
 	Shards []Shard
 	// Silence is how long a worker may run an attempt without an acknowledged heartbeat. The gate keeps it and returns
-	// it in an Adopt, so that a manager with another configuration waits as long. 0: the manager's own setting.
+	// it in an Adopt, which hands the job to a new manager, so that a manager with another configuration waits as long.
+	// 0: the manager's own setting.
 	Silence time.Duration
-	// Cancelled means that there are no shards, because the job was cancelled, as in Result.
+	// Cancelled means that there are no shards, because the job was cancelled.
 	Cancelled bool
 }
 
@@ -118,8 +119,8 @@ func (m *Attempt) Fields(c *wire.Coder) {
 	c.Uint64(4, &m.Incarnation)
 }
 
-// Run asks a worker to run one attempt. A repeated request for the same stream gets the same response; the attempt
-// follows further changes in its Plan.
+// Run asks a worker to run one attempt. A repeated request for the same stream gets the same response, and the attempt
+// applies any new changes that the request's Plan has.
 type Run struct {
 	Stream      stats.Stream
 	Token       uint64
@@ -133,10 +134,10 @@ type Run struct {
 	// Elapsed is how much of the shard's plan has elapsed when the attempt starts. The attempt runs the rest of the
 	// plan. 0 in a first attempt.
 	Elapsed time.Duration
-	Stamp   uint64 // stamp of the worker's newest heartbeat that its manager has received
+	Stamp   uint64 // the send time of the worker's newest heartbeat that its manager has received
 	// Silence is as in Split.
 	Silence time.Duration
-	Ahead   uint64 // as in load.Assignment
+	Ahead   uint64 // arrivals that earlier attempts may have sent beyond Plan; see load.Assignment
 	Clock   jobclock.Reading
 	WarmUp  time.Duration  // the job's warm-up period
 	Measure *measured.Rule // as in Open
@@ -171,9 +172,9 @@ type Running struct {
 	Ended    bool
 	State    EndState
 	Error    string
-	Rest     bool         // as in Ended
-	Provided []load.Value // as in Ended
-	Counted  stats.Counts // as in Ended
+	Rest     bool         // a successor may run what is left of the plan
+	Provided []load.Value // the values that it has extracted from responses, for later workflows
+	Counted  stats.Counts // with Rest: the attempt's total counts
 }
 
 // Fields implements wire.Message.

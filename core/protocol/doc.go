@@ -37,18 +37,23 @@
 //	gate    -> manager job.end           the job has ended, or will      acknowledged
 //	manager -> worker  attempt.stop      request to stop the load        acknowledged
 //
+// A stop is a cancellation that is not in the ledger yet; it is settled once a leading gate says so. A mark says up to
+// which entry a stream is durable, from which entry the gate wants it again, or that the gate has closed it. The worker
+// of a closed stream sends its total counts in attempt.refused.
+//
 // Every message about a job that a gate sends carries the gate's fencing token for it; lower tokens are
 // refused. A request may arrive twice (it is sent again after a broken connection), so each handler is
-// idempotent by the names in it. The counts of a stream are sent only in entries: a result holds none.
+// idempotent by the IDs in it. The counts of a stream are sent only in entries: a result holds none.
 //
 // # Upgrades
 //
 // A node skips the fields that it does not know, so a field's number keeps its meaning, and a new field gets a new
-// number. A node of the last release would thus ignore what is new in a job, and send another load. Nodes therefore
-// report the edition of jobs that they understand, and a job that needs a later edition is refused.
+// number. A node of the last release would thus ignore what is new in a job, and send the wrong load. Nodes therefore
+// report the edition (version) of jobs that they understand, and a job that needs a later edition is refused.
 //
 // A registration may arrive after its sender has crashed. So a worker or a manager replaces another process of its name
-// only after it has responded to a call of node.ping. No node has that method, so the refusal is the proof of life.
+// only after it has responded to a call of node.ping. No node implements that method: the error that it returns proves
+// that it is alive.
 //
 // docs/reference/glossary.md defines the terms. A gap is a range of pushes that were dropped before a client had them,
 // and a boot ID distinguishes two processes of one name.

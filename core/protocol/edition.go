@@ -69,13 +69,14 @@ func (m *WorkflowSpec) needsOfUsers() string {
 			return "|number"
 		}
 	}
-	isCrowd := func(s load.Stage) bool { return max(s.From, s.To) > 1 }
+	isCrowd := func(s load.Stage) bool { return max(s.From, s.To) > 1 } // more than one user
 	if m.Target.OwnConnections && m.Plan.Closed && slices.ContainsFunc(m.Plan.Stages, isCrowd) {
 		return "the users' own connections"
 	}
 	return ""
 }
 
+// asNumber ends a placeholder whose value is inserted as a number, as in ${id|number}.
 const asNumber = "|number}"
 
 // needsOfRequest names the feature for which a request needs edition 6, or returns "".

@@ -17,7 +17,7 @@ type JobSpec struct {
 	// Deadline is how long the job may take from the start of its load. Time in which no load runs, because the
 	// remaining workflows wait in the queue, does not count. 0: the longest plan + 60 s.
 	Deadline time.Duration
-	// how long to wait for the other datacenters after the first one's result; 0: 30 s
+	// ResultWait is how long to wait for the other datacenters after the first datacenter's result; 0: 30 s.
 	ResultWait time.Duration
 	Windows    stats.Config
 	AcceptLost bool // requests with an unknown outcome do not lead to the exit code for INCOMPLETE
@@ -38,8 +38,9 @@ type JobSpec struct {
 	// Criteria is how the submitting client judges the job's result, in the client's own format, at most MaxCriteria
 	// bytes. The gate keeps it for other clients that follow the job, and does not read it.
 	Criteria string
-	// Measure has the gate keep exact totals of the requests after WarmUp, by which clients judge the job's thresholds.
-	// Like Criteria, Measure and WarmUp are ignored when the gate compares two submissions with the same key.
+	// Measure makes the gate keep exact totals of the requests after WarmUp, by which clients judge the job's
+	// thresholds. Like Criteria, Measure and WarmUp are ignored when the gate compares two submissions with the same
+	// key.
 	Measure bool
 	WarmUp  time.Duration
 }
@@ -138,8 +139,8 @@ func (m *WorkflowSpec) Requests() (n uint64, known bool) {
 	return n, true
 }
 
-// Submit submits a job to a gate. One key names one job for as long as the gate remembers it: the same key with the
-// same spec returns the same job; with another spec it is a conflict.
+// Submit submits a job to a gate. Key is an idempotency key, which names one job for as long as the gate remembers it:
+// the same key with the same spec returns the same job; with another spec it is a conflict.
 type Submit struct {
 	Key  string // 1 to 128 bytes, chosen by the client
 	Spec JobSpec
@@ -160,7 +161,7 @@ type Submitted struct {
 	Job      string
 	Token    uint64 // fencing token of the gate that owns the job
 	Known    bool
-	GateBoot uint64
+	GateBoot uint64 // the gate's boot id, which gates with the same ledger share
 	Edition  uint32 // the edition of jobs that the gate understands: see Edition
 }
 

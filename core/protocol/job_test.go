@@ -20,7 +20,7 @@ func TestAWorkflowsRequestsFollowFromItsPlanAndSteps(t *testing.T) {
 		engine     string
 		plan       load.Plan
 		iteration  *load.Iteration
-		iterations bool
+		iterations bool   // whether one arrival may send several requests
 		requests   uint64 // 0: not known
 	}{
 		"one request":       {"http", open, nil, false, 10},

@@ -9,7 +9,8 @@ import (
 // MaxKeptListed is how many kept results a gate lists at most.
 const MaxKeptListed = 1000
 
-// KeptRequest asks for the newest results that a gate has kept, of jobs that the sender may see.
+// KeptRequest asks for a list of the newest kept results, which are the results.json files of ended jobs that a gate
+// has stored. The list has only jobs that the sender may see.
 type KeptRequest struct {
 	Name  string // lists only jobs with this name; empty: all
 	Limit uint32 // 0 for MaxKeptListed
@@ -36,9 +37,9 @@ func (m *KeptList) Fields(c *wire.Coder) {
 // KeptResult describes the result of a job.
 type KeptResult struct {
 	Job, Name string
-	Owner     string // who has submitted it, by the certificate; may be empty
+	Owner     string // the name in the certificate of the client that submitted the job; may be empty
 	State     string // such as COMPLETED
-	Code      uint32 // the exit code of `run` for it
+	Code      uint32 // the exit code of `windtunnel run` for this result
 	Started   int64  // Unix time in nanoseconds
 	Elapsed   time.Duration
 	Requests  uint64

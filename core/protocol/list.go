@@ -32,11 +32,11 @@ func (m *JobList) Fields(c *wire.Coder) {
 // ListedJob describes a job in a list.
 type ListedJob struct {
 	Job, Name string
-	Owner     string // who has submitted it, by the certificate; may be empty
+	Owner     string // the submitter's name, as in its certificate; may be empty
 	State     JobState
 	Place     uint32        // position in the queue, 1 is next; 0: it does not wait
 	Age       time.Duration // since its acceptance
-	Planned   uint64        // 0: not known, as in a closed model
+	Planned   uint64        // planned requests; 0: not known, as in a closed model
 	Sent      uint64
 	Failed    uint64 // includes requests without a response
 	Message   string // the reason for the state; may be empty

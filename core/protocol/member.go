@@ -18,15 +18,15 @@ type ManagerHello struct {
 	Cores      uint32
 	// Heartbeat is the interval at which the manager sends heartbeats.
 	Heartbeat time.Duration
-	Edition   uint32 // the edition of jobs that the manager understands: see Edition
+	Edition   uint32 // the version of the job format that the manager understands: see Edition
 	// Place names the machine and the address of the manager. While a manager with another Place leads the datacenter,
 	// the sender stands by. If the leader has the same Place, the sender is its restarted process and replaces it.
 	Place string
 	// GateTimeout is how long the manager keeps responding to its workers while no gate responds to the manager.
 	GateTimeout time.Duration
 
-	// The number of its workers, and its settings, are only for the gate's record of what has happened to a job: see
-	// package incident.
+	// The number of the manager's workers and its settings (Dead, Grace and GateTimeout of manager.Config) serve only
+	// the gate's record of what has happened to a job: see package incident.
 	Workers                         uint32
 	Dead, Grace, GateTimeoutSetting time.Duration
 	// GateSilence is the time since a gate last responded to this manager as the leader; 0: never. Incident records use
@@ -62,7 +62,7 @@ type GateHello struct {
 	Incarnation uint64             // the manager's incarnation, assigned by the gate; part of result numbers
 	Level       backpressure.Level // the gate's own backpressure level
 	// Adopt, in the response to a registration, names the jobs that an earlier manager of the datacenter may have
-	// known. Each follows in an Adopt message; until all have arrived, the manager allocates nothing.
+	// known. The gate then sends an Adopt message for each job; until all have arrived, the manager allocates nothing.
 	Adopt []string
 	// Standby, in the response to a registration, means that another manager leads the datacenter. The receiver has no
 	// workers and no jobs, and registers again at every heartbeat until it leads.
@@ -72,8 +72,8 @@ type GateHello struct {
 	Term uint64
 	// Earlier is how long, from now on, earlier managers of the datacenter may still respond to workers.
 	Earlier time.Duration
-	Stops   *stops.List // cancellations that the gate cannot store at the moment
-	Pulse   jobclock.Pulse
+	Stops   *stops.List    // cancellations that the gate cannot store at the moment
+	Pulse   jobclock.Pulse // the gate's monotonic clock at this response
 }
 
 // Fields implements wire.Message.
@@ -142,8 +142,8 @@ type WorkerHello struct {
 	Wall        int64  // as in WorkerHeartbeat
 	Leaving     bool   // as in WorkerHeartbeat
 	Stamp       uint64 // as in WorkerHeartbeat
-	// Streams are the attempts whose load it runs. It must stop those that its manager does not know, or knows as
-	// ended.
+	// Streams are the attempts whose load the worker runs. The worker must stop each attempt that its manager does not
+	// know, or knows to have ended.
 	Streams []stats.Stream
 	Edition uint32      // as in ManagerHello
 	Several bool        // as in WorkerHeartbeat
@@ -171,8 +171,9 @@ type WorkerHeartbeat struct {
 	Incarnation uint64
 	Wall        int64 // the worker's wall clock, Unix nanoseconds
 	Leaving     bool  // shutdown was requested: it accepts no new work
-	// Stamp has a meaning for the worker only. With each Run, the manager returns the newest stamp that it has
-	// received, so the worker can distinguish a request that was delayed on its way from a request that is still valid.
+	// Stamp has a meaning for the worker only. With each request to run load, the manager returns the newest stamp that
+	// it has received, so the worker can distinguish a request that was delayed on its way from a request that is still
+	// valid.
 	Stamp uint64
 	// Several means that the worker knows several managers, and goes to another one when this one does not lead.
 	Several bool
@@ -193,8 +194,8 @@ type ManagerReply struct {
 	Datacenter string
 	Level      backpressure.Level
 	Unknown    bool // not registered, or with another incarnation: register again
-	// Heartbeat is the interval at which the worker is to send heartbeats. Silence is how long it may go without an
-	// acknowledged one before its load must have stopped.
+	// Heartbeat is the interval at which the worker is to send heartbeats. Silence is how long the worker may go
+	// without an acknowledged heartbeat before its load must have stopped.
 	Heartbeat time.Duration
 	Silence   time.Duration
 	// NoGate means that no gate has responded to the manager for too long: load that started before this heartbeat was
@@ -206,8 +207,8 @@ type ManagerReply struct {
 	Term     uint64
 	// Assigned means that cores of the worker are allocated: it may yet be asked to run load, and must not exit yet.
 	Assigned bool
-	Stops    *stops.List // all cancellations that the manager keeps
-	Pulse    jobclock.Pulse
+	Stops    *stops.List        // all cancellations that the manager keeps
+	Pulse    jobclock.Pulse     // the manager's monotonic clock at this response
 	Times    *jobclock.JobTimes // clock times of the worker's jobs that the manager has adopted
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// messages returns an empty value of each message that is sent by itself.
+// messages returns an empty value of each top-level message, which is not merely a field of another message.
 func messages() []wire.Message {
 	return []wire.Message{
 		&Submit{}, &Submitted{}, &Subscribe{}, &Subscribed{}, &StatusRequest{}, &JobStatus{},
@@ -47,7 +47,7 @@ func fill(v reflect.Value, next *uint64) {
 		fillExcept(v, next, "Target")
 		fillExcept(reflect.ValueOf(&x.Target).Elem(), next, "Iteration", "Secrets", "OwnConnections")
 		return
-	case *load.Check, *load.Upload: // workers set these fields
+	case *load.Check, *load.Upload: // Written and Content are not sent: workers set them
 		fillExcept(v, next, "Written", "Content")
 		return
 	}
@@ -89,7 +89,7 @@ func fillExcept(v reflect.Value, next *uint64, names ...string) {
 	}
 }
 
-// Every field has a value here, so the test notices a field that Fields omits.
+// Every field has a value here, so the test notices if a message's Fields method omits a field.
 func TestEveryFieldOfEveryMessageSurvivesTheWire(t *testing.T) {
 	for _, m := range messages() {
 		kind := reflect.TypeOf(m).Elem()
@@ -105,7 +105,7 @@ func TestEveryFieldOfEveryMessageSurvivesTheWire(t *testing.T) {
 	}
 }
 
-func TestAnEmptyMessageIsNoBytes(t *testing.T) {
+func TestZeroBytesDecodeToAnEmptyMessage(t *testing.T) {
 	for _, m := range messages() {
 		encoded := wire.Marshal(m)
 		back := reflect.New(reflect.TypeOf(m).Elem()).Interface().(wire.Message)

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// Push is one numbered message of a job to its subscribers. It has some of the parts below: a periodic push has
-// windows and the status at that time. The content of a number never changes.
+// Push is one numbered message of a job to its subscribers. It has some of the parts below: a periodic push has windows
+// and the status at that time. A push with a given number always has the same content.
 type Push struct {
 	Job     string
 	Number  uint64 // consecutive, from 1
@@ -50,7 +50,7 @@ func (m *Gap) Fields(c *wire.Coder) {
 
 // WindowCounts is a window's counts at one revision. A greater revision replaces a smaller one.
 type WindowCounts struct {
-	K        int64
+	K        int64 // the index of the window
 	Revision uint32
 	Counts   stats.Counts
 	Requests stats.Counts // the counts per request, if some arrivals are iterations: see stats.Tally.InRequests
@@ -205,7 +205,7 @@ type DatacenterEnd struct {
 	Datacenter string
 	State      EndState
 	Error      string
-	Whole      bool
+	Whole      bool // the datacenter's result and all its entries have arrived
 	Totals     stats.Counts
 	// Invalid is set if the datacenter has refused the workflow as invalid, as when one of its nodes is too old for it.
 	Invalid bool
@@ -246,7 +246,7 @@ type JobResult struct {
 	Revision  uint64
 	Planned   uint64
 	Elapsed   time.Duration
-	Books     stats.Reconciliation
+	Books     stats.Reconciliation // compares the planned arrivals with what was counted
 	Workflows []WorkflowResult
 
 	Measures stats.Measures // covers every sample in the totals
@@ -257,7 +257,7 @@ type JobResult struct {
 	LateEntries uint64
 	Duplicates  uint64 // results suppressed as identical
 	Conflicts   uint64 // results that contradicted an earlier one
-	AcceptLost  bool
+	AcceptLost  bool   // the job accepts requests with an unknown outcome: they do not make the result INCOMPLETE
 	Lost        []LostStream
 	Extended    time.Duration // by how much its deadline was extended
 
@@ -331,10 +331,10 @@ type LostStream struct {
 	Applied  stats.Counts
 	Refused  stats.Counts // executed beyond Applied, as its worker reported after the close
 	AtMost   uint64       // maximum executed beyond Applied, until its worker has reported
-	Answered bool
-	At       int64  // when it was closed, by the job's clock, Unix nanoseconds
-	Why      string // in plain text
-	Next     string // the worker of the next attempt; empty when there is none
+	Answered bool         // its worker has reported its total counts after the close
+	At       int64        // when it was closed, by the job's clock, Unix nanoseconds
+	Why      string       // in plain text
+	Next     string       // the worker of the next attempt; empty when there is none
 	// Uncounted means that AtMost is no bound: in a closed model, any number of further requests may have been sent.
 	Uncounted bool
 }

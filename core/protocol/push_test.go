@@ -24,6 +24,7 @@ func TestTheRequestsOfAWorkflowIncludeADatacenterThatSentNone(t *testing.T) {
 	}
 }
 
+// A window's Counts are per arrival. They differ from the counts per request only if an arrival sends several requests.
 func TestAWindowHasCountsOfRequestsOnlyIfTheyDiffer(t *testing.T) {
 	two, six := stats.Counts{OK: 2}, stats.Counts{OK: 6}
 	w := &stats.Window{K: 7, Revision: 3, Parts: []stats.Part{{Tally: stats.Tally{Counts: two}}}}
@@ -61,14 +62,15 @@ func TestADatacentersRequestsDefaultToItsArrivals(t *testing.T) {
 func TestAJobResultCountsRequestsRatherThanIterations(t *testing.T) {
 	plain := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}}
 	measured := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}, Requests: requestsOK(3)}
+	// earlier is a stored result of a version that counted requests only for each step.
 	earlier := protocol.WorkflowResult{Totals: stats.Counts{OK: 1}, Steps: stats.Steps{
 		{Name: "a", Counts: stats.Counts{OK: 1}}, {Name: "b", Counts: stats.Counts{OK: 1}},
 	}}
 	for name, c := range map[string]struct {
-		second     protocol.WorkflowResult
-		ofJob      *stats.Requests
-		iterations bool
-		ok         uint64
+		second     protocol.WorkflowResult // the job's second workflow; the first is always plain
+		ofJob      *stats.Requests         // JobResult.Requests
+		iterations bool                    // the expected HasIterations
+		ok         uint64                  // the expected number of successful requests
 	}{
 		"no iterations":          {plain, nil, false, 2},
 		"requests of the job":    {measured, requestsOK(9), true, 9},

@@ -56,6 +56,8 @@ var retiredFields = map[string]retired{"ManagerHeartbeat": {name: "Older", numbe
 // renamedFields maps the last release's name of a field to its current name.
 var renamedFields = map[string]string{"Older": "Omitted"}
 
+// requireUnderstood checks that the recorded bytes decode to the recorded fields in a message of m's type, and that
+// this message encodes to the same bytes, apart from a retired field.
 func (r recorded) requireUnderstood(t *testing.T, m wire.Message) {
 	require.NotNil(t, m, "messages() lists every message")
 	m = reflect.New(reflect.TypeOf(m).Elem()).Interface().(wire.Message)
@@ -103,6 +105,7 @@ func contains(t *testing.T, path string, old, value any) {
 	}
 }
 
+// recordMessages writes a sample of every message to messages.jsonl, against which later releases run this test.
 func recordMessages(t *testing.T) {
 	var lines bytes.Buffer
 	for _, m := range messages() {

@@ -14,10 +14,11 @@ import (
 // MostEntries is the maximum number of entries in a Report: a manager's buffer must have room for one Report.
 const MostEntries = 256
 
-// Report is a batch of at most MostEntries entries of one worker.
+// Report is a batch of at most MostEntries entries of one worker. An entry is a numbered part of a stream, the
+// statistics of one attempt.
 type Report struct {
 	Worker      string
-	Incarnation uint64
+	Incarnation uint64 // identifies the worker's process; random, chosen at its boot
 	Entries     []stats.Entry
 	Interim     []measured.Interim // running totals, sent in place of entries while those get no acknowledgement
 	Times       []jobclock.JobTime // times of the jobs in Entries, by the clocks of their attempts
@@ -32,14 +33,14 @@ func (m *Report) Fields(c *wire.Coder) {
 	wire.List(c, 7, &m.Times)
 }
 
-// Relay carries reports to the gate, batched and not merged: when a manager dies, merged ones could not be separated
-// again.
+// Relay carries reports from a manager to the gate. They are batched but not merged, because merged reports could not
+// be separated again when a manager dies.
 type Relay struct {
 	Datacenter string
-	Boot       uint64
+	Boot       uint64 // identifies the manager's process; random, chosen at its boot
 	Level      backpressure.Level
 	Reports    []Report
-	Complete   []Complete
+	Complete   []Complete         // hints that all workers of a job have reported up to some window
 	Times      []jobclock.JobTime // clock times of the jobs in Reports when the relay was sent
 }
 
@@ -56,12 +57,12 @@ func (m *Relay) Fields(c *wire.Coder) {
 // Mark reports to a stream's worker which entries the gate has.
 type Mark struct {
 	Stream      stats.Stream
-	Worker      string // its receiver
+	Worker      string // the worker that receives the mark
 	Incarnation uint64
-	Token       uint64
+	Token       uint64 // the gate's fencing token for the job
 	Durable     uint64 // the worker may drop every entry up to and including this one
 	Want        uint64 // when above 0: send again from here; only Durable allows entries to be dropped
-	Closed      bool   // closed at Durable: stop, and respond with the cumulative counts
+	Closed      bool   // the gate accepts no entry after Durable: stop, and respond with Refused
 	Ended       bool   // final entry applied, or the gate does not know the stream: forget it
 }
 
@@ -101,7 +102,7 @@ type Ended struct {
 	Error       string
 	Rest        bool         // its last entry is not final: a successor may run what is left of the plan
 	Counted     stats.Counts // with Rest: the attempt's total counts, all of which are durable
-	Provided    []load.Value // what its target's responses provided
+	Provided    []load.Value // the values that it has extracted from responses, for later workflows
 }
 
 // Fields implements wire.Message.
@@ -116,8 +117,8 @@ func (m *Ended) Fields(c *wire.Coder) {
 	wire.Nested(c, 8, &m.Counted)
 }
 
-// Refused is a worker's response to a close: its cumulative counts. The requests between the close and these counts
-// were executed and are in no total.
+// Refused is a worker's response when the gate has closed its stream. It has the stream's cumulative counts. The
+// requests that they count beyond the gate's last applied entry were executed, but are in no total.
 type Refused struct {
 	Stream      stats.Stream
 	Worker      string
@@ -172,8 +173,8 @@ func (m *CloseStream) Fields(c *wire.Coder) {
 	c.Duration(11, &m.Elapsed)
 }
 
-// StreamClosed is the last entry at which a stream was closed. Closing a stream whose final entry was applied changes
-// nothing; Final is set.
+// StreamClosed is the response to CloseStream: it says at which entry the stream was closed. Closing a stream whose
+// final entry was applied changes nothing; Final is then set.
 type StreamClosed struct {
 	At       uint64 // number of the last applied entry
 	Position uint64 // schedule position applied: a successor continues from here
@@ -215,12 +216,12 @@ func (m *NextAttempt) Fields(c *wire.Coder) {
 	c.Duration(7, &m.Elapsed)
 }
 
-// NextOpened is the response: the attempt's number, and how much of the shard's plan has elapsed.
+// NextOpened is the response to NextAttempt: the attempt's number, and how much of the shard's plan has elapsed.
 type NextOpened struct {
 	Attempt uint32
 	Elapsed time.Duration // at the response
-	Plan    *load.Plan    // the shard's plan, if it was changed or has Done; otherwise nil
-	Ahead   uint64        // as in load.Assignment
+	Plan    *load.Plan    // the shard's plan, if it was changed or its field Done is set; otherwise nil
+	Ahead   uint64        // how many arrivals earlier attempts may have sent beyond the plan; see load.Assignment
 }
 
 // Fields implements wire.Message.

@@ -30,7 +30,7 @@ type JobStatus struct {
 	Job       string
 	State     JobState
 	Message   string       // the reason for the state; may be empty
-	Totals    stats.Counts // all that was applied, windowed or not
+	Totals    stats.Counts // all entries that the gate has counted, in a window or not
 	Version   uint64       // the number of merges in the snapshot
 	Degraded  []string     // what is lost so far, in plain text: "dc-a/w2 lost at 14:02:10 ..."
 	Elapsed   time.Duration
@@ -38,14 +38,14 @@ type JobStatus struct {
 	Level     backpressure.Level
 	Place     uint32 // position in the queue, 1 is next; 0: it does not wait
 	Workflows []WorkflowStatus
-	Context   uint64        // version of the values that its workflows have provided
+	Context   uint64        // version of the values that the job's workflows have provided to later workflows
 	Deadline  time.Duration // how long the load may run, with the extensions granted so far
 	Causes    stats.Causes  // how the arrivals in Totals ended, the most frequent cause first
 	Waited    time.Duration // the part of Elapsed in which the job waited in the queue: it does not count for Deadline
 	MaxWait   time.Duration // how long the job may wait in the queue in total
 	Criteria  string        // the criteria of the JobSpec; only in the response to a StatusRequest
-	// Requests are the requests of Totals, without their times, if some arrivals are iterations, which send several;
-	// otherwise nil. See InRequests.
+	// Requests counts the single requests of Totals, without their times. It is set only if some arrivals are
+	// iterations, each of which sends several requests. See InRequests.
 	Requests *stats.Requests
 	// PlannedRequests is how many requests the iterations of the plan send if all succeed; 0: not known.
 	PlannedRequests uint64

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// Commands is a queue of functions for the task that owns a role's state. Any task may add to it; the owner runs
-// them in order, one per RunNext.
+// Commands is a queue of functions for the task that owns the state of a role, such as a manager or a worker. Any task
+// may add to it; the owner runs the functions in order, one per RunNext.
 type Commands struct {
 	// Refused counts the functions that found the queue full.
 	Refused atomic.Uint64
@@ -23,7 +23,7 @@ type Commands struct {
 // CommandsConfig configures Commands.
 type CommandsConfig struct {
 	Context    context.Context // ends when the owner stops, and then MustDo stops waiting
-	Owner      string          // the role in refusals, as in "worker w1"
+	Owner      string          // names the owner in errors, as in "worker w1"
 	Bound      int             // functions that may wait, at least 1
 	RetryAfter time.Duration   // between attempts of MustDo to add to the queue, over 0
 }

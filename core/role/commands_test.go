@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// withCommands runs a task with an empty queue of eight commands. end ends the queue's owner.
+// withCommands runs a task with an empty queue that has room for eight commands. end cancels the context of the queue's
+// owner, which is the task that would run the commands.
 func withCommands(t *testing.T, task func(r *check.Run, env core.Env, c *role.Commands, wake core.Signal, end func())) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 5}, func(r *check.Run) {
 		w := r.World(sim.Config{})
@@ -30,7 +31,7 @@ func withCommands(t *testing.T, task func(r *check.Run, env core.Env, c *role.Co
 	})
 }
 
-func TestOffersLeaveAQuarterOfTheQueueAndCommandsRunInOrder(t *testing.T) {
+func TestOfferKeepsAQuarterOfTheQueueFreeAndCommandsRunInOrder(t *testing.T) {
 	withCommands(t, func(r *check.Run, env core.Env, c *role.Commands, wake core.Signal, _ func()) {
 		var ran []int
 		for i := range 7 {

@@ -23,13 +23,13 @@ type Contact struct {
 
 // calls is the state of the calls since the peer's last response.
 type calls struct {
-	reached  bool         // the last call got a response
-	failures int          // failed calls since the last response
-	lost     bool         // the failure was logged
-	refused  bool         // the logged failure was a refusal by the peer
-	since    core.Instant // time of the first failed call
-	next     core.Instant // when the failure is logged again
-	interval time.Duration
+	reached  bool          // the last call got a response
+	failures int           // failed calls since the last response
+	lost     bool          // the failure was logged
+	refused  bool          // the logged failure was a refusal by the peer
+	since    core.Instant  // time of the first failed call
+	next     core.Instant  // when the failure is logged again
+	interval time.Duration // the time between the latest log line and next
 }
 
 const (

@@ -82,6 +82,7 @@ func TestAnUnreachablePeerIsLoggedAtOnceThenRarelyAndOnRecovery(t *testing.T) {
 	}
 }
 
+// refusal returns the error of a call that the gate has rejected.
 func refusal(code rpc.Code, text string) error {
 	return &rpc.CallError{To: "g:1", Method: "m", Definite: true, Cause: rpc.Errorf(code, "%s", text)}
 }
@@ -101,6 +102,7 @@ func withoutTime(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
+// many returns n copies of err.
 func many(err error, n int) (all []error) {
 	for range n {
 		all = append(all, err)

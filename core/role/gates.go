@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// Gates is a list of gates, of which one leads. It remembers which one responded last. It is safe for concurrent use.
+// Gates is a list of gates, of which one leads. It remembers which gate responded last. It is safe for concurrent use.
 type Gates struct {
 	list    []core.Address
 	current atomic.Uint32
@@ -30,8 +30,8 @@ func (g *Gates) Len() int { return len(g.list) }
 // Current returns the gate to call.
 func (g *Gates) Current() core.Address { return g.list[g.current.Load()] }
 
-// Called takes the result of a call to a gate. If that gate did not respond, or stands by, the next one becomes the
-// current one, and Called returns true.
+// Called records the result of a call to a gate. If that gate did not respond, or is a standby, the next gate becomes
+// the current gate, and Called returns true.
 func (g *Gates) Called(gate core.Address, err error) (moved bool) {
 	var answer *rpc.RemoteError
 	if err == nil || len(g.list) == 1 || errors.As(err, &answer) && answer.Code != rpc.StandBy {

@@ -14,15 +14,15 @@ func TestTheNextGateIsCalledWhenOneDoesNotLead(t *testing.T) {
 	g := NewGates("a,b, c")
 	require.Equal(t, 3, g.Len())
 	for _, c := range []struct {
-		gate  core.Address
+		gate  core.Address // the gate that was called
 		err   error
-		moved bool
+		moved bool // the result says that the gate does not lead
 		next  core.Address
 	}{
 		{"a", nil, false, "a"},
 		{"a", rpc.Errorf(rpc.Busy, "no room"), false, "a"},
 		{"a", rpc.Errorf(rpc.StandBy, "b leads"), true, "b"},
-		{"a", errors.New("no answer"), true, "b"}, // the result of an earlier call
+		{"a", errors.New("no answer"), true, "b"}, // a late result of an earlier call
 		{"b", errors.New("no answer"), true, "c"},
 		{"c", rpc.Errorf(rpc.StandBy, "none leads"), true, "a"},
 	} {

@@ -16,6 +16,7 @@ import (
 
 const second = core.Instant(time.Second)
 
+// The first half of the time limit is for running work to finish. The shutdown is over at the end of the second half.
 func TestAShutdownHasTwoHalves(t *testing.T) {
 	var stop role.Shutdown
 	require.False(t, stop.Begun() || stop.HalfOver(99*second) || stop.Over(99*second))
@@ -36,6 +37,7 @@ func TestAShutdownHasTwoHalves(t *testing.T) {
 }
 
 func TestShutdownLogsWhatItWaitsForOnEachChange(t *testing.T) {
+	// says has the texts that are passed to Report, and reports has the texts that must be logged.
 	for _, c := range []struct{ says, reports []string }{
 		{[]string{"2 shares", "2 shares", "1 share", "", ""}, []string{"2 shares", "1 share", ""}},
 		{[]string{""}, []string{""}},

@@ -69,7 +69,7 @@ func (n *Node) call(ctx context.Context, to core.Address, class core.Class, meth
 	}
 }
 
-// begin takes a slot for a call, or returns the reason why the call cannot start.
+// begin registers a new outstanding call, or returns the reason why the call cannot start. left is its timeout.
 func (n *Node) begin(to core.Address, left time.Duration) (*call, error) {
 	if left <= 0 {
 		return nil, context.DeadlineExceeded // no peer accepts this timeout, and ctx may end slightly later

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Every caller gets its own reply or a deadline error, even when late replies arrive for slots that are reused.
+// Every caller gets its own reply or a deadline error. A slot is an entry of the caller's table of calls in flight, and
+// a late reply may arrive when a newer call already uses its slot.
 func TestLateReplyNeverAnswersTheNextCall(t *testing.T) {
 	late := uint64(0)
 	simulate(t, func(t assert.TestingT, w *sim.World) {
@@ -51,7 +52,8 @@ func TestLateReplyNeverAnswersTheNextCall(t *testing.T) {
 	assert.Positive(t, late, "no reply was late")
 }
 
-// Over "udp", a reply can reach the restarted caller, whose calls use the same slots.
+// Over "udp", a reply can reach the restarted caller, whose new calls use the same slots as its calls before the
+// restart.
 func TestReplyFromBeforeARestartAnswersNoCall(t *testing.T) {
 	late := uint64(0)
 	simulate(t, func(t assert.TestingT, w *sim.World) {
@@ -181,6 +183,7 @@ func TestErrorSaysWhetherTheRequestMayHaveArrived(t *testing.T) {
 			cancel()
 			tooLate, cancel := rpc.WithTimeout(env, env.Context(), 0)
 			defer cancel()
+			// unaware descends from tooLate, whose timeout has passed, but is not cancelled with it.
 			unaware, cancel := env.WithCancel(context.WithoutCancel(tooLate))
 			defer cancel()
 			for _, c := range []struct {
@@ -211,7 +214,7 @@ func TestErrorSaysWhetherTheRequestMayHaveArrived(t *testing.T) {
 }
 
 // Dialling a partitioned node would take longer than the call's timeout.
-func TestDeadlineHoldsWhileTheConnectionIsMade(t *testing.T) {
+func TestDeadlineAppliesWhileDialling(t *testing.T) {
 	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
 		w.AddNode("b", func(env core.Env) { listen(env) })
 		w.Partition([]string{"a"}, []string{"b"})
@@ -227,7 +230,7 @@ func TestDeadlineHoldsWhileTheConnectionIsMade(t *testing.T) {
 	})
 }
 
-func TestServeEndsTheCallsThatWait(t *testing.T) {
+func TestPendingCallsFailWhenServeReturns(t *testing.T) {
 	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
 		w.AddNode("silent", func(env core.Env) { listen(env) })
 		w.Workload(w.AddNode("a", func(core.Env) {}), "calls", func(env core.Env) {

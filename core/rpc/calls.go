@@ -14,7 +14,7 @@ const slotBits = 16
 // needs no memory of its own.
 type calls struct {
 	env   core.Env
-	bound int
+	bound int // the maximum number of slots
 
 	mu     leaf.Mutex
 	number uint64 // of the last call; starts at random, so that ids do not repeat after a restart
@@ -72,7 +72,7 @@ type match uint8
 const (
 	matched match = iota
 	late          // no call waits for it
-	strange       // the call was sent to another peer
+	strange       // the reply is from another peer than the call was sent to
 )
 
 // answer passes a reply to the call that waits for it. The signal may be notified after that call has ended, and

@@ -11,7 +11,7 @@ import (
 // returns a time of day, which may jump.
 type deadlineKey struct{}
 
-// deadlineContext adds a deadline to a context that ends then.
+// deadlineContext records the deadline of the context that it wraps.
 type deadlineContext struct {
 	context.Context
 	deadline  core.Instant
@@ -27,7 +27,7 @@ func (c *deadlineContext) Value(key any) any {
 	return c.Context.Value(key)
 }
 
-// EndsWith returns the context that c adds its value to. The simulator asks for it, to wait without a channel.
+// EndsWith returns the wrapped context, with which c ends. The simulator calls it, to wait for c without a channel.
 func (c *deadlineContext) EndsWith() context.Context { return c.Context }
 
 // WithTimeout is env.WithTimeout for calls: calls made with the returned context have its deadline, and pass it

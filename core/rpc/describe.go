@@ -25,7 +25,7 @@ func Describe(m core.Message) string { return new(describer).describe(m) }
 
 // describer describes messages in the order in which they are sent, and so can name the method of a response.
 type describer struct {
-	methods map[uint64]string // of recent requests, by id
+	methods map[uint64]string // the methods of recent requests, by the id of the call
 }
 
 // maxDescribed bounds describer.methods.

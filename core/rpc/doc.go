@@ -7,8 +7,8 @@
 //	})
 //	greeting, err := greet.Call(ctx, node, peer, Name{"Ada"})
 //
-// [Start] and [Method] serve most programs. [New], [Handle], [Call] and [Notify] also offer other endpoints, classes
-// and notifications, for messages that implement wire.Message.
+// [Start] and [Method] serve most programs. [New], [Handle], [Call] and [Notify] also offer other endpoints,
+// priority classes and notifications, for messages that implement wire.Message.
 //
 // The terms:
 //

@@ -13,7 +13,8 @@ import (
 // rpc.Busy) finds it in a call's error. Codes from FirstOwn on are for applications.
 type Code uint16
 
-// A handler must return one of the definite codes only if the request had no effect.
+// A definite code tells the caller that the request had no effect, so a handler may return it only in that case. After
+// an indefinite code, the request may have taken effect.
 const (
 	Invalid       Code = 1 + iota // definite: the request is wrong, and repeating it does not help
 	NotFound                      // definite: the object that the request names does not exist here
@@ -26,7 +27,7 @@ const (
 	Cancelled                     // indefinite: the handler was cancelled
 	NotPermitted                  // definite: the caller's certificate does not allow it
 	StandBy                       // definite: this node does not lead now; another one may
-	FirstOwn      Code = 64       // indefinite, as are all that follow
+	FirstOwn      Code = 64       // the first code for applications; all their codes are indefinite
 )
 
 // Definite reports whether this code means that the request had no effect.
@@ -70,7 +71,7 @@ func (e *RemoteError) Error() string {
 // Unwrap returns the code.
 func (e *RemoteError) Unwrap() error { return e.Code }
 
-// ErrTooManyCalls says that Config.CallsOut calls already wait.
+// ErrTooManyCalls says that Config.CallsOut calls are already waiting for their replies.
 var ErrTooManyCalls = errors.New("too many calls in flight")
 
 // CallError is the error of a call that got no reply.
@@ -81,8 +82,8 @@ type CallError struct {
 	Cause    error // the peer's *RemoteError, a *core.SendError, the cause of ctx, ...
 }
 
-// Error returns one sentence. It returns the text of a core.UnreachableError unchanged, because that names the
-// peer.
+// Error returns one sentence. It returns the text of a core.UnreachableError unchanged, because that text already names
+// the peer.
 func (e *CallError) Error() string {
 	switch cause := e.Cause.(type) { //nolint:errorlint // a wrapper's text must be kept
 	case *core.SendError:

@@ -11,7 +11,7 @@ const (
 	maxDetail = 1024 // bytes in a refusal's text
 )
 
-// kind is the type of a frame. The most frequent one is zero, which takes no bytes.
+// kind is the type of a frame. The most frequent kind is zero, which takes no bytes.
 type kind uint8
 
 const (
@@ -20,7 +20,7 @@ const (
 	reply
 	refusal
 	cancellation
-	preloadedRequest // refers to preloaded parts
+	preloadedRequest // a request whose body refers to parts that were sent in advance
 )
 
 // frame is the content of one message. Fields that a kind does not need are zero and take no bytes: a request

@@ -55,7 +55,7 @@ func (n *Node) register(name string, m *method) {
 func (n *Node) dispatch(ctx context.Context, r Responder, f *frame) {
 	if f.kind != notification {
 		r.deadline = n.env.Now().Add(min(f.timeout, maxTimeout))
-		r.waited = true
+		r.waited = true // the caller waits for a response
 	}
 	m := n.methods[string(f.methodBytes)]
 	if m != nil && r.peer != nil && n.config.Permit != nil {

@@ -50,7 +50,7 @@ func TestDeadlineTravelsOnAsTheTimeThatIsLeft(t *testing.T) {
 			})
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "call", func(env core.Env) {
-			runToEnd(env)
+			runToEnd(env) // waits 500 ms, in which all nodes boot
 			n := serve(env, rpc.Config{}, nil)
 			ctx, cancel := rpc.WithTimeout(env, env.Context(), 2*time.Second)
 			defer cancel()

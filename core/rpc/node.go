@@ -22,12 +22,12 @@ type Node struct {
 	life     context.Context // ends with Serve, not earlier: a node that is shutting down still responds
 	end      context.CancelFunc
 
-	calls      calls        // outgoing
-	cancelling atomic.Int64 // tasks that send cancellations
-	requests   requests     // incoming
-	outlasting atomic.Int64 // requests that were still running when Config.Grace was over
-	preloaded  partStore
-	outgoing   outgoingParts
+	calls      calls         // outgoing
+	cancelling atomic.Int64  // tasks that send cancellations
+	requests   requests      // incoming
+	outlasting atomic.Int64  // requests that were still running when Config.Grace was over
+	preloaded  partStore     // large parts of requests, which peers have sent ahead
+	outgoing   outgoingParts // the parts that this node is sending ahead
 	coders     coders
 	counters   counters
 }
@@ -136,7 +136,7 @@ func (n *Node) receive(ctx context.Context, from core.Address, message core.Mess
 		switch n.calls.answer(from, sender, f) {
 		case late:
 			n.counters.lateReplies.Add(1)
-		case strange:
+		case strange: // the reply is from another peer than the one that was called
 			n.counters.strangeReply.Add(1)
 		case matched:
 		}

@@ -5,8 +5,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Observer sees the messages of the functions Call and HandleInline, so that core.Rules can tell what a peer has
-// confirmed and what it was told. Its methods must not block, or change a message.
+// Observer sees the messages of the functions Call and HandleInline. With it, a node's runtime assertions (core.Rules)
+// can tell what a peer has confirmed and what the peer was told. Its methods must not block, or change a message.
 type Observer interface {
 	// Calling is called before a call, and the function that it returns is called with the result.
 	Calling(to core.Address, request wire.Message) (returned func(reply wire.Message, err error))

@@ -11,13 +11,15 @@ import (
 const (
 	maxPreloaded = 32 << 20 // bytes of all parts; beyond that, the least recently used part is dropped
 	partOverhead = 4 << 10  // added to the size of each part, so that maxPreloaded also bounds their number
-	// partLifetime is how long a part is kept after its last use. Its sender may first have to serve other peers.
+	// partLifetime is how long a part is kept after its last use. It is long, because the sender may have to serve
+	// other peers before it sends the request that refers to the part.
 	partLifetime = 5 * time.Minute
 )
 
 func droppedError() error { return Errorf(Busy, "a part that was sent ahead is no longer kept") }
 
-// partStore has the parts that peers have preloaded. Only the receiving task uses it.
+// partStore has the parts that peers have preloaded. A part is a large nested message of a request, which Node.Preload
+// sends ahead of the request in small pieces. Only the receiving task uses the store.
 type partStore struct {
 	parts []storedPart // least recently used first
 	size  int
@@ -56,7 +58,8 @@ func (s *partStore) use(key partKey, now core.Instant) *storedPart {
 	return &s.parts[len(s.parts)-1]
 }
 
-// add adds a piece if it is the next one of its part, and returns how many bytes of the part there are.
+// add appends a piece to its part if the piece begins where the stored data ends. It returns how many bytes of the part
+// the store has.
 func (s *partStore) add(key partKey, p *piece, now core.Instant) int {
 	part := s.use(key, now)
 	if part == nil && (p.offset > 0 || len(p.data) == 0) {

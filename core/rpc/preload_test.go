@@ -22,6 +22,8 @@ type attachment struct{ data []byte }
 
 func (a *attachment) Fields(c *wire.Coder) { c.Bytes(1, &a.data) }
 
+// letter is a request with two large parts. Node.Preload sends such parts ahead of the request, in pieces, and the peer
+// keeps them for a while.
 type letter struct {
 	first, second attachment
 	text          string
@@ -41,9 +43,9 @@ func newLetter(content byte, size int) *letter {
 type uplink struct {
 	env      core.Env
 	node     *rpc.Node
-	carried  int
-	largest  int
-	received [][]byte
+	carried  int      // the bytes of all packets so far
+	largest  int      // the bytes of the largest packet
+	received [][]byte // the bodies of the requests that the server has received
 }
 
 func overUplink(t *testing.T, server rpc.Config, test func(*uplink)) {

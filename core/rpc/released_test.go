@@ -35,14 +35,14 @@ func releasedConversation(t *testing.T) (c conversation) {
 
 // The kinds of frames of package transport that matter here.
 const (
-	hello  = 1
-	window = 5
-	whole  = 6
-	part   = 8
-	turn   = 9
+	hello  = 1 // the handshake
+	window = 5 // flow control
+	whole  = 6 // a whole message
+	part   = 8 // a fragment of a long message
+	turn   = 9 // the sequence number of the connection
 )
 
-// frames splits what one side sent into frames, and omits those that depend on timing or on earlier connections.
+// frames splits what one side sent into frames, and omits the frames that depend on timing or on earlier connections.
 func frames(t *testing.T, r io.Reader, count int) (all [][]byte) {
 	for len(all) < count {
 		frame := make([]byte, 8)
@@ -115,6 +115,7 @@ func TestACalleeOfTheReleasedVersionIsUnderstood(t *testing.T) {
 	require.NoError(t, err)
 	defer socket.Close()
 	var ours [][]byte
+	// talk reads the given number of frames from the caller, and then sends frames to it.
 	talk := func(listen int, say ...[]byte) {
 		ours = append(ours, frames(t, socket, listen)...)
 		_, err := socket.Write(slices.Concat(say...))
@@ -145,6 +146,7 @@ func answering(recorded, other []byte) []byte {
 	return bytes.Replace(recorded, number(recorded), number(other), 1)
 }
 
+// calls makes the two calls of the conversation, and checks their responses.
 func calls(ctx context.Context, caller *rpc.Node, callee core.Address) error {
 	for _, size := range []int{100, 33_000} {
 		body := bytes.Repeat([]byte("x"), size)

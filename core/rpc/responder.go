@@ -18,8 +18,8 @@ type Responder struct {
 	peer     *core.Peer   // nil without a certificate
 	id       uint64
 	class    core.Class
-	deadline core.Instant // on this node's clock
-	waited   bool
+	deadline core.Instant  // on this node's clock
+	waited   bool          // the caller waits for a response
 	request  *wire.Message // only for an Observer
 }
 
@@ -70,8 +70,8 @@ func (r Responder) refuseFor(wait time.Duration, code Code, detail string) {
 	r.send(frame{kind: refusal, id: r.id, code: code, detail: detail, timeout: wait})
 }
 
-// send does not use the request's context: a response that is slightly late is still correct. It does not wait,
-// because a caller gets its response over an existing connection only.
+// send sends the response. It does not use the request's context, because a response that is slightly late is still
+// correct. It does not wait for a connection, because a caller gets its response over an existing connection only.
 func (r Responder) send(f frame) {
 	if !r.waited {
 		return

@@ -38,9 +38,9 @@ func TestCallEndsOnAReplyARefusalOrWhenTheCallerGivesUp(t *testing.T) {
 	broken := errors.New("connection broken")
 	busy, refused := rpc.Errorf(rpc.Busy, "later"), rpc.Errorf(rpc.NotFound, "never")
 	for name, want := range map[string]struct {
-		answers []error
-		limit   int
-		calls   int
+		answers []error // what each attempt returns
+		limit   int     // the caller gives up after this many failed attempts
+		calls   int     // the expected number of attempts
 		err     error
 	}{
 		"answered at once":      {[]error{nil}, 9, 1, nil},

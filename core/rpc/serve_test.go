@@ -33,7 +33,7 @@ func pair(t *testing.T, config rpc.Config, register func(env core.Env, b *rpc.No
 	})
 }
 
-var errOwn = errors.New("out of paper")
+var errWithoutCode = errors.New("out of paper")
 
 func TestHandlersErrorReachesTheCaller(t *testing.T) {
 	const teapot = rpc.FirstOwn + 18
@@ -41,9 +41,9 @@ func TestHandlersErrorReachesTheCaller(t *testing.T) {
 		err      error
 		code     rpc.Code
 		detail   string
-		definite bool
+		definite bool // whether the error matches core.ErrDefinite: the call has certainly had no effect
 	}{
-		"plain":    {errOwn, rpc.Internal, "out of paper", false},
+		"plain":    {errWithoutCode, rpc.Internal, "out of paper", false},
 		"code":     {rpc.NotFound, rpc.NotFound, "", true},
 		"wrapped":  {fmt.Errorf("job %q: %w", "j", rpc.Conflict), rpc.Conflict, `job "j": conflict`, true},
 		"detailed": {rpc.Errorf(rpc.NotOwner, "ask %s", "g2"), rpc.NotOwner, "ask g2", true},
@@ -52,12 +52,12 @@ func TestHandlersErrorReachesTheCaller(t *testing.T) {
 			rpc.Invalid, "submit: invalid: rate -1", true,
 		},
 		"busy":      {rpc.Busy, rpc.Busy, "", true},
-		"own":       {teapot, teapot, "", false},
+		"own":       {teapot, teapot, "", false}, // a code that the application defines
 		"no code":   {rpc.Code(0), rpc.Internal, "code 0", false},
 		"deadline":  {context.DeadlineExceeded, rpc.Deadline, "context deadline exceeded", false},
 		"elapsed":   {core.ErrElapsed, rpc.Deadline, "time elapsed", false},
 		"cancelled": {context.Canceled, rpc.Cancelled, "context canceled", false},
-		"another's": {
+		"another's": { // the error of a call that the handler has made to another node
 			&rpc.CallError{To: "c:1", Method: "m", Definite: true, Cause: rpc.Busy}, rpc.Internal,
 			"call m of c:1: busy", false,
 		},
@@ -128,7 +128,7 @@ func TestUnknownMethodIsAnsweredAtOnce(t *testing.T) {
 	})
 }
 
-func TestOverTheBoundRequestsAreRefusedAtOnce(t *testing.T) {
+func TestRequestsOverTheLimitAreRefusedAtOnce(t *testing.T) {
 	notified := 0
 	pair(t, rpc.Config{CallsIn: 2}, func(env core.Env, b *rpc.Node) {
 		b.Handle("echo", echo(env))

@@ -47,6 +47,7 @@ func simulateWith(t *testing.T, stalls sim.StallWeights, build func(t assert.Tes
 	}
 }
 
+// seeded is an assert.TestingT that adds the seed to each failure.
 type seeded struct {
 	t    *testing.T
 	seed uint64
@@ -72,7 +73,7 @@ func serveOn(env core.Env, network string, config rpc.Config, register func(n *r
 	return n
 }
 
-// runToEnd waits until every node has booted, even if its tasks stall.
+// runToEnd sleeps long enough for every node to boot, even if its tasks stall.
 func runToEnd(env core.Env) { _ = env.Sleep(env.Context(), 500*ms) }
 
 func must[T any](v T, err error) T {
@@ -82,7 +83,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// echo returns its input after a delay, whose milliseconds are the first byte. It ignores the caller's cancellation.
+// echo returns a handler that responds with its input after a delay. The first byte of the input is the delay in
+// milliseconds. The handler ignores the caller's cancellation.
 func echo(env core.Env) rpc.Handler {
 	return func(_ context.Context, _ core.Address, body []byte) ([]byte, error) {
 		_ = env.Sleep(env.Context(), time.Duration(body[0])*ms)

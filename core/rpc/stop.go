@@ -22,8 +22,8 @@ func (n *Node) Wait() error {
 	return nil
 }
 
-// withGrace starts the task that drains the node when stop ends. It returns the context for handlers. serving ends with
-// Serve, which calls end.
+// withGrace starts the task that drains the node when stop ends. serving is the context that ends when Serve returns.
+// withGrace returns the context for handlers, and the function end, which Serve calls to release the task.
 func (n *Node) withGrace(stop, serving context.Context) (handlers context.Context, end func()) {
 	handlers, cancelHandlers := n.env.WithCancel(serving)
 	stop, end = n.env.WithCancel(stop)

@@ -16,11 +16,12 @@ import (
 	"github.com/windtunnel/windtunnel/transport/transporttest"
 )
 
+// nap is a test method whose request says how long the handler is to sleep.
 const nap rpc.Method[time.Duration, bool] = "nap"
 
 func TestAStoppedNodeFinishesItsRequestsWithinItsGrace(t *testing.T) {
 	for name, c := range map[string]struct {
-		takes, stopsAfter time.Duration
+		takes, stopsAfter time.Duration // how long the request takes; when the server must have stopped
 		wantCall          error
 		wantWait          string
 	}{

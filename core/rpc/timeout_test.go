@@ -17,7 +17,7 @@ type waiting struct {
 	core.Endpoint
 	env      core.Env
 	patience time.Duration
-	last     context.Context
+	last     context.Context // the context of the latest Send
 }
 
 func (w *waiting) Send(ctx context.Context, to core.Address, m core.Message) error {
@@ -28,7 +28,7 @@ func (w *waiting) Send(ctx context.Context, to core.Address, m core.Message) err
 	return w.Endpoint.Send(ctx, to, m)
 }
 
-func TestSendWaitsNoLongerThanTheCallAndLeavesNothingBehind(t *testing.T) {
+func TestSendEndsAtTheCallsTimeoutAndLeaksNoTimer(t *testing.T) {
 	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
 		w.AddNode("b", func(env core.Env) {
 			serve(env, rpc.Config{}, func(n *rpc.Node) { n.Handle("echo", same) })

@@ -18,6 +18,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // real starts nodes that use loopback TCP and end with the test.
 type real struct{ t testing.TB }
 
+// transportPair returns the factory for a test's client and server.
 func transportPair(t testing.TB) real { return real{t} }
 
 func (r real) serve(name string, register func(n *rpc.Node)) *rpc.Node {
@@ -67,6 +68,7 @@ func TestConcurrentCallsOverTCPGetTheirOwnReplies(t *testing.T) {
 	require.Zero(t, b.Counters())
 }
 
+// same is a handler that returns the body of its request.
 func same(_ context.Context, _ core.Address, body []byte) ([]byte, error) { return body, nil }
 
 // benchmark makes 100-byte calls from the given number of concurrent callers.

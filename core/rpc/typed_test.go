@@ -49,7 +49,7 @@ func TestTypedCallsCarryMessages(t *testing.T) {
 				assert.NoError(t, err)
 				assert.EqualValues(t, len(text), got.N)
 			}
-			_, err := call(method, &length{5}) // no name
+			_, err := call(method, &length{5}) // a message of the wrong type
 			assert.ErrorIs(t, err, rpc.Invalid)
 			assert.ErrorContains(t, err, "*rpc_test.name: field 1")
 		}

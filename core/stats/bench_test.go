@@ -9,6 +9,7 @@ import (
 	"github.com/DataDog/sketches-go/ddsketch"
 	"github.com/DataDog/sketches-go/ddsketch/mapping"
 	"github.com/DataDog/sketches-go/ddsketch/store"
+
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -28,6 +29,7 @@ func BenchmarkSketchMerge50Bins(b *testing.B) {
 	}
 }
 
+// For comparison: the same merge with the DDSketch library.
 func BenchmarkSketchMerge50BinsOfTheLibrary(b *testing.B) {
 	m, _ := mapping.NewCubicallyInterpolatedMapping(RelativeError)
 	of := func() *ddsketch.DDSketch {
@@ -61,7 +63,8 @@ func BenchmarkSketchDecode50Bins(b *testing.B) {
 	}
 }
 
-// Entries of 900 streams, four windows a second, in the order in which a gate receives them: stream after stream.
+// The benchmark applies entries of 900 streams, four windows a second, in the order in which a gate receives them:
+// stream after stream.
 func BenchmarkCollectorApply(b *testing.B) {
 	for _, bins := range []int{0, 50} {
 		b.Run(fmt.Sprintf("bins=%d", bins), func(b *testing.B) {
@@ -117,7 +120,7 @@ type feed struct {
 	collector *Collector
 	entries   []Entry
 	now       Time
-	i         int
+	i         int // the index of the entry that is applied next
 }
 
 func newFeed(tb testing.TB, bins int) *feed {
@@ -159,6 +162,8 @@ func (f *feed) next() {
 	}
 }
 
+// collectorWithOpen returns a collector with the given number of open windows. One stream has sent entries for them,
+// and a second stream has not.
 func collectorWithOpen(tb testing.TB, open int) *Collector {
 	config := DefaultConfig()
 	config.MaximumAge = 10 * time.Minute

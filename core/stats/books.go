@@ -8,7 +8,7 @@ import (
 
 // Books is a job's accounting: what the owning gate applied, and what it knows to be missing.
 type Books struct {
-	Applied    Counts                    // the newest revisions of all windows + Unwindowed
+	Applied    Counts                    // the latest counts of all windows, plus Unwindowed
 	Unwindowed [UnwindowedReasons]Counts // the part of Applied that is in no window, by reason
 	Late       uint64                    // entries for a closed window
 	Lateness   Sketch                    // how long after its window's end each late entry came
@@ -17,7 +17,7 @@ type Books struct {
 	Accounts   []Account                 // one per stream, ascending
 }
 
-// Account is the accounting of one stream.
+// Account is the accounting of one stream, the numbered entries of statistics from one attempt.
 type Account struct {
 	Stream   Stream
 	Source   Source
@@ -25,14 +25,14 @@ type Account struct {
 	Applied  Counts // cumulative
 	Position uint64 // position in the schedule, as of entry Last
 	Final    bool   // its final entry was applied
-	Closed   bool
+	Closed   bool   // the gate accepts no more of its entries
 	Broken   string // why an invalid entry made the gate refuse the stream; empty if none did
 
 	RefusedEntries uint64 // entries that came after the stream was closed
 	Answered       bool   // its worker reported its total counts after the close
 	Refused        Counts // what the worker's total counts have beyond Applied
 	Unknown        uint64 // unless Answered: upper bound of the arrivals executed beyond Applied
-	Uncounted      bool   // an unknown number more may have been executed
+	Uncounted      bool   // beyond Unknown, any number of arrivals may have been executed
 
 	Covered  uint64 // windows in which the stream is counted
 	Expected uint64 // windows in which the stream should be counted

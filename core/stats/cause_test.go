@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
+// A cause counts the requests with one outcome, status and name. Its fields are, in order: outcome, status, name,
+// count, and the text of an example error.
 func TestSamplesAreCountedByCause(t *testing.T) {
 	var tally, other Tally
 	for range 3 {
@@ -54,6 +56,7 @@ func TestOnlyTheFirstErrorOfACauseIsFormatted(t *testing.T) {
 	require.EqualValues(t, 1, formatted)
 }
 
+// counting is an error that counts how often it is formatted.
 type counting int
 
 func (c *counting) Error() string {
@@ -122,6 +125,7 @@ func TestCausesThatContradictTheCountsAreRefused(t *testing.T) {
 
 // A newer worker may report outcomes that this version does not know.
 func TestCausesOfANewerVersionAreLeftOut(t *testing.T) {
+	// The constant outcomes is the first value that is not a known Outcome.
 	newer := Causes{{outcomes, 0, "new", 7, ""}, {OK, 200, "", 1, ""}}
 	require.NoError(t, newer.checkAgainst(&Counts{OK: 1}))
 	var merged Causes

@@ -48,20 +48,20 @@ type Collector struct {
 	farthest      int64 // a window after this one is too far ahead
 	ended         bool
 
-	held           []heldWindow // ascending by window
+	held           []heldWindow // the windows in memory, ascending
 	open           int          // held[open:] are the open windows
 	pending        []*window    // closed, and changed since they were last taken
-	droppedThrough int64
+	droppedThrough int64        // no window up to here can be opened any more
 
-	total   Counts // everything applied
-	planned uint64 // total plus what workers of closed streams counted beyond it; always fits in 64 bits
-	outside [UnwindowedReasons]Counts
-	late    uint64
-	lag     Sketch // how late the late entries were
-	results [Results]uint64
-	evicted uint64
-	failed  int       // bytes of the failures of all groups
-	changed []*stream // streams whose counts have changed since the last TakeSlots
+	total   Counts                    // everything applied
+	planned uint64                    // total plus what workers of closed streams counted beyond it; fits in 64 bits
+	outside [UnwindowedReasons]Counts // unwindowed counts, by reason
+	late    uint64                    // the number of late entries
+	lag     Sketch                    // how late the late entries were
+	results [Results]uint64           // how often Apply has had each Result
+	evicted uint64                    // how often a window was dropped, or not opened, because too many were held
+	failed  int                       // bytes of the examples of failures in all groups
+	changed []*stream                 // streams whose counts have changed since the last TakeSlots
 }
 
 // shard is a stream without its attempt.
@@ -88,10 +88,11 @@ type group struct {
 type datacenterState struct {
 	name        string
 	lastMessage Time
-	hinted      bool
-	through     int64
+	hinted      bool  // Complete was called for it
+	through     int64 // the last window that it has reported as complete
 
-	// After a silence of the datacenter, or of the gate itself, entries of that time arrive late, until about catchUp.
+	// After a silence of the datacenter, or of the gate itself, the entries since silentSince arrive late, until about
+	// the time catchUp.
 	silentSince Time
 	catchUp     Time
 }

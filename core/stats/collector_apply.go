@@ -64,7 +64,7 @@ func (c *Collector) apply(e *Entry, source Source) Receipt {
 	return r
 }
 
-// MaxJobFailures bounds the failures of a job, in bytes: a result must fit in a message.
+// MaxJobFailures bounds the examples of failed requests that a job keeps, in bytes: a result must fit in a message.
 const MaxJobFailures = 1 << 20
 
 // takeFailures keeps the failures of an entry for which there is room, and returns them.
@@ -106,7 +106,8 @@ func (c *Collector) checkNext(s *stream, e *Entry) (planned uint64, err error) {
 // count adds a valid entry to its window, with the failures that are kept, or to the counts outside all windows.
 func (c *Collector) count(s *stream, e *Entry, failures Failures) Receipt {
 	var late time.Duration
-	// Entries that are too old are also late: the maximum age is beyond the tolerances.
+	// An entry that is too old for any window also counts as late, because the maximum age exceeds the time for which a
+	// window stays open.
 	isLate := c.ended || e.K <= c.closedThrough
 	if isLate {
 		late = c.lateness(e.K)
@@ -129,8 +130,8 @@ func (c *Collector) count(s *stream, e *Entry, failures Failures) Receipt {
 	return Receipt{Result: Applied}
 }
 
-// lateness returns how long after its window's end an entry arrives; 0 if it arrives before. A window before 1970
-// counts as the last window of 1969: k comes from a peer, and its end may not fit a Time.
+// lateness returns how long after the end of its window k an entry arrives; 0 if it arrives before. A window before
+// 1970 counts as the last window of 1969: k comes from a peer, and its end may not fit a Time.
 func (c *Collector) lateness(k int64) time.Duration {
 	if k > c.farthest {
 		return 0

@@ -8,6 +8,9 @@ import (
 )
 
 // A hint is a datacenter's report that its windows are complete up to some window: see Collector.Complete.
+//
+// The helpers are in collector_test.go. at(n) is the time n windows after the test's start, s.report(k, n) is a
+// stream's next entry with n arrivals in window k, and ks returns the numbers of windows.
 func TestAHintClosesOnlyWhatEveryLiveDatacenterSaysIsComplete(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)

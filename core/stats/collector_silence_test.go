@@ -44,6 +44,7 @@ func TestEntriesFromASilenceCountInTheirWindows(t *testing.T) {
 	}
 }
 
+// A silence is a time without messages from a datacenter. Each case lists consecutive silences, in seconds.
 func TestSilencesInARowCountTogether(t *testing.T) {
 	for _, silences := range [][]time.Duration{{12, 13}, {13, 12}, {4, 20}, {4, 10, 25}} {
 		c := newTestCollector(t, testStart)

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// collectorState is a Collector as it is stored. Its long lists are encoded as separate messages.
+// collectorState is a Collector as it is stored; Collector explains the fields. The long lists are encoded as separate
+// messages.
 type collectorState struct {
 	now, closedThrough, droppedThrough, oldest, farthest int64
 
@@ -22,7 +23,7 @@ type collectorState struct {
 	evicted        uint64
 	datacenters    []datacenterState
 	groups         []group
-	streams, holds []byte // an encoded streamList and windowList
+	streams, holds []byte // an encoded streamList, and an encoded windowList of the held windows
 }
 
 // Fields implements wire.Message.

@@ -4,12 +4,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
 	"github.com/windtunnel/windtunnel/core/wire"
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
-	"pgregory.net/rapid"
 )
 
-// restore replaces the model's Collector with a new Collector that is restored from the stored state.
+// restore is an action of the property test that compares a Collector with a model. It replaces the Collector with a
+// new Collector that is restored from the stored state.
 func (m *model) restore(t *rapid.T) {
 	state := m.owner.State()
 	restored, err := RestoreCollector("job", m.config, state)
@@ -32,7 +34,8 @@ func TestRestoreCollectorRefusesAnInvalidState(t *testing.T) {
 	require.ErrorIs(t, err, ErrInvalid, "a stream's workflow is missing")
 }
 
-// Release 4fca5a1c stored the steps of iterations, but not their requests.
+// Release 4fca5a1c stored the counts of each step, but no separate totals of requests. A restored Collector must derive
+// these totals from the steps.
 func TestRequestsStoredOnlyAsStepsStillCount(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	stream := opened(t, c, 0)

@@ -13,27 +13,27 @@ type stream struct {
 	at     int // index in Collector.ordered
 
 	next       uint64 // number of the next entry; no other is accepted
-	cumulative Counts
-	position   uint64
-	final      bool
-	broken     error
+	cumulative Counts // the sum of the counts of the applied entries
+	position   uint64 // Entry.Position of the last applied entry
+	final      bool   // the stream's final entry was applied
+	broken     error  // why an invalid entry has broken the stream; nil if none has
 
 	opened, ended           int64  // the windows in which it was opened and closed, by the job's clock
 	firstWindow, lastWindow int64  // the windows of its first and last applied entry, once next > 1
-	lastCounted             int64  // the last window that has added to covered
+	lastCounted             int64  // the last window that was counted in covered
 	covered                 uint64 // the number of windows that contain entries of the stream
 	merged                  uint64 // the sum of Entry.Merged
 
 	closed    bool
 	due       Due
 	refusals  uint64 // entries refused because it was closed
-	answered  bool
+	answered  bool   // the worker has responded to the close, and statement is set
 	statement Counts // the total counts that the worker reported after the close
 	changed   bool   // its counts have changed since the last TakeSlots
 }
 
 // Due is the number of arrivals of a shard's schedule that were due before the worker of its closed attempt had
-// certainly stopped. Uncounted: the number is not known, as in a closed model.
+// certainly stopped. Uncounted is set if the number is not known, as in a closed model (a fixed number of users).
 type Due struct {
 	Arrivals  uint64
 	Uncounted bool

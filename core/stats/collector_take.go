@@ -6,15 +6,16 @@ import (
 	"strings"
 )
 
-// HasPending reports whether TakeClosed would return a window. Its cost does not depend on the number of windows.
+// HasPending reports whether TakeClosed would return a window. Such a window is called pending. The cost does not
+// depend on the number of windows.
 func (c *Collector) HasPending(now Time) bool {
 	c.advance(now)
 	c.closeReported()
 	return len(c.pending) > 0
 }
 
-// NextClosing returns when the next window may close if there is no further call of Complete. ok is false if no window
-// is open. It ignores windows that are already pending.
+// NextClosing returns when the next window may close if no datacenter reports further windows as complete (see
+// Complete). ok is false if no window is open. It ignores windows that are already pending.
 func (c *Collector) NextClosing() (at Time, ok bool) {
 	if c.open == len(c.held) {
 		return 0, false
@@ -33,9 +34,9 @@ func (c *Collector) NextClosing() (at Time, ok bool) {
 	return at, true
 }
 
-// TakeClosed returns the closed windows that changed since they were last taken, ascending; each gets its next
-// revision. Every (k, revision) is returned once. The cost depends on the windows returned, not on those held. The
-// windows stay held until they are dropped.
+// TakeClosed returns the closed windows that changed since they were last taken, in ascending order of their numbers k.
+// Each gets its next revision, and every (k, revision) is returned once. The cost depends only on the number of windows
+// returned. The windows stay in memory (held) until they are dropped.
 func (c *Collector) TakeClosed(now Time) []*Window {
 	c.advance(now)
 	c.closeReported()

@@ -29,16 +29,18 @@ func (s *reporter) report(k int64, n uint64) *Entry {
 	return &e
 }
 
+// opened opens the stream of a shard in c, and returns its reporter.
 func opened(t *testing.T, c *Collector, shard uint32) *reporter {
 	require.NoError(t, c.Open(testStream(shard), testSource, c.now))
 	return &reporter{stream: testStream(shard)}
 }
 
-// at returns the time that many windows after the test's start.
+// at returns the time that is the given number of windows after the test's start.
 func at(windows float64) Time {
 	return testStart.Add(time.Duration(windows * float64(windowSize)))
 }
 
+// ks returns the number K of each window, counted from the test's start.
 func ks(windows []*Window) (list []int64) {
 	for _, w := range windows {
 		list = append(list, w.K-DefaultConfig().Index(testStart))
@@ -79,6 +81,7 @@ func TestOnlyTheNextEntryOfAnOpenStreamIsTaken(t *testing.T) {
 	require.EqualValues(t, 6, accounting.Accounts[0].Unknown, "nine were due, three are applied")
 }
 
+// The name of each case is a part of the expected error.
 func TestAnEntryThatDoesNotFitBreaksItsStream(t *testing.T) {
 	for name, spoil := range map[string]func(*Entry){
 		"cumulative counts are":           func(e *Entry) { e.Cumulative.OK++; e.Position++ },
@@ -129,6 +132,7 @@ func TestNothingComesAfterTheFinalEntry(t *testing.T) {
 	require.Equal(t, RefusedMalformed, c.Apply(s.report(0, 1), testSource, testStart).Result)
 }
 
+// The two tolerances are Config.DriftTolerance and Config.ClosingTolerance, which add up to 1050 ms by default.
 func TestAWindowClosesAfterBothTolerancesAndIsTakenOnce(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
@@ -225,13 +229,14 @@ func TestAnEntryThatFitsNoWindowIsCountedAsUnwindowed(t *testing.T) {
 	require.EqualValues(t, 24, totals[0].Unwindowed.OK)
 }
 
-// apply2 applies another entry of the newest stream.
+// apply2 applies a second entry, with 7 arrivals, to the stream of shard 3.
 func apply2(t *testing.T, c *Collector, now Time) Receipt {
 	s := &reporter{stream: testStream(3)}
 	s.last = Entry{N: 1, Cumulative: Counts{OK: 3}, Position: 3}
 	return c.Apply(s.report(120, 7), testSource, now)
 }
 
+// A revision is logged once the gate has put it into its log of pushes for clients.
 func TestAWindowIsDroppedOnlyWhenItsNewestRevisionIsLogged(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
@@ -307,7 +312,7 @@ func TestTooManyWindowsCostTheOldestItsPlaceAndNoCount(t *testing.T) {
 	require.EqualValues(t, 29, c.Totals()[0].Tally.Measures.Latency.Count())
 }
 
-func TestAWindowBeforeAllHeldOnesDoesNotOpenWhenTooManyAreHeld(t *testing.T) {
+func TestAFullCollectorOpensNoWindowBeforeItsOldestWindow(t *testing.T) {
 	config := DefaultConfig()
 	config.Held, config.MaximumAge = 16, time.Minute
 	c, err := NewCollector("job", config, testStart)
@@ -322,6 +327,7 @@ func TestAWindowBeforeAllHeldOnesDoesNotOpenWhenTooManyAreHeld(t *testing.T) {
 	require.Equal(t, Counts{OK: 1}, c.Books().Unwindowed[Dropped])
 }
 
+// A Slot has the cumulative counts of a stream. TakeSlots returns a slot only after its stream has changed.
 func TestSlotsOfChangedStreamsAreTakenOnce(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s, other := opened(t, c, 0), opened(t, c, 1)

@@ -8,16 +8,16 @@ import (
 
 // window is a window that the Collector holds.
 type window struct {
-	k        int64
-	revision uint32 // the revision when the window was last taken (see TakeClosed)
+	k        int64  // the number of the window
+	revision uint32 // the revision when the window was last taken, which means returned by TakeClosed
 	logged   uint32 // the greatest revision that is in the gate's log of pushes to clients
 	dirty    bool   // changed since it was last taken
-	parts    []part // indexed by group; a part without entries is empty
+	parts    []part // indexed by group, a workflow in a datacenter; a part without entries is empty
 }
 
 // part is what a group's streams counted in a window.
 type part struct {
-	streams, entries, merged uint32
+	streams, entries, merged uint32 // how many streams and entries it has, and the sum of Entry.Merged
 	tally                    Tally
 	taken                    Counts // the tally's counts when the window was last taken
 }

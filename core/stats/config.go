@@ -29,8 +29,8 @@ type Config struct {
 	Held uint32
 }
 
-// DefaultConfig returns 250 ms windows, 50 ms drift tolerance, 1 s closing tolerance, 5 s maximum age, 3 s
-// for datacenters, 4,096 windows.
+// DefaultConfig returns 250 ms windows, 50 ms drift tolerance, 1 s closing tolerance, 5 s maximum age, a LiveWithin of
+// 3 s, and 4,096 held windows.
 func DefaultConfig() Config {
 	return Config{
 		Size:             250 * time.Millisecond,

@@ -7,6 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
+// Whatever the network does, the gate's Collector (m.owner) counts each request that a worker executed exactly once: as
+// applied to the totals, or as refused because it came too late. The actions are methods of model, in model_test.go.
 func TestWhatWasExecutedIsAppliedOrRefusedWhateverTheNetworkDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
@@ -60,6 +62,7 @@ func (m *model) balance(t require.TestingT, rest bool) {
 	require.Empty(t, m.owner.TakeSlots())
 }
 
+// windowsBalance checks that the client's windows and the unwindowed counts add up to the applied totals.
 func (m *model) windowsBalance(t require.TestingT, accounting *Books) {
 	sum := accounting.UnwindowedTotal()
 	for _, w := range m.client {

@@ -13,13 +13,14 @@ import (
 type Reason uint8
 
 const (
-	NotStarted  Reason = iota // the maximum number of requests was in flight: the generator was saturated
-	CutOff                    // no manager responded to the worker, or a change of the plan reached it too late
-	Cancelled                 // the job was cancelled, or its deadline passed
-	WorkerLost                // no worker ran the shard: its worker was dead, and the successor had not started
-	Reasons                   // the number of reasons above, which index Counts.NotSent
-	NoResources               // the load generator ran out of files, ports or memory; in Counts.NoResources
-	NotRun                    // the shard was never started, and never will be; in Line.NotRun
+	NotStarted Reason = iota // the maximum number of requests was in flight: the generator was saturated
+	// The worker had lost contact with its managers, or learned too late of a change of the plan.
+	CutOff
+	Cancelled   // the job was cancelled, or its deadline passed
+	WorkerLost  // no worker ran the shard: its worker was dead, and the successor had not started
+	Reasons     // the number of reasons above, which index Counts.NotSent
+	NoResources // the load generator ran out of files, ports or memory; in Counts.NoResources
+	NotRun      // the shard was never started, and never will be; in Line.NotRun
 )
 
 // String returns the reason's name as results show it.

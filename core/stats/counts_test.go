@@ -28,6 +28,7 @@ func anyCounts(maximum uint64) *rapid.Generator[Counts] {
 	})
 }
 
+// exact returns the sum of all fields of the counts, without overflow.
 func exact(counts ...Counts) *big.Int {
 	sum := new(big.Int)
 	add := func(v uint64) { sum.Add(sum, new(big.Int).SetUint64(v)) }
@@ -120,7 +121,7 @@ func TestStreamsAreOrderedAndValidated(t *testing.T) {
 	require.ErrorContains(t, long.Validate(), "job has 257 bytes")
 }
 
-func TestATallyIsEmptiedAndMergedAsAWhole(t *testing.T) {
+func TestMergeAndResetCoverBothCountsAndMeasures(t *testing.T) {
 	var a, b Tally
 	a.Sent(Sample{Outcome: Unknown, Latency: 3, Service: 2, SendLag: 1})
 	a.NotSent(NotStarted, 4)
@@ -156,7 +157,7 @@ func TestEveryKindHasItsName(t *testing.T) {
 	require.Equal(t, "job/east/browse/7#1", testStream(7).String())
 }
 
-func TestCountsAreSummedByWhatWasMeasuredAndNotSent(t *testing.T) {
+func TestCountsSumMeasuredAndNotSentRequests(t *testing.T) {
 	c := Counts{OK: 1, Failed: 2, Unknown: 4, Interrupted: 8, NoResources: 16, Followed: 32, Started: 64}
 	c.NotSent[NotStarted], c.NotSent[WorkerLost] = 128, 256
 	require.EqualValues(t, 1+2+4, c.Measured())

@@ -16,8 +16,8 @@ type Entry struct {
 	Delta      Counts
 	Measures   Measures // sketches of the samples in Delta; each has all samples, or none if nothing is measured
 	Cumulative Counts   // the sum of Delta and the deltas of all earlier entries
-	// Position is how many arrivals of the shard's schedule were due, at least Cumulative.Planned(); the difference
-	// is in flight. In a closed model it is how many were started.
+	// Position is how many arrivals of the shard's schedule were due. It is at least Cumulative.Planned(); the
+	// difference is in flight. In a closed model it is how many iterations were started.
 	Position uint64
 	Final    bool      // it is the last entry of its stream
 	Merged   uint32    // how many other entries were merged into this entry; over 0 only under backpressure
@@ -32,9 +32,9 @@ type Entry struct {
 	// requests, such as those of the warm-up. It is false if the job keeps no totals of measured requests.
 	Divided  bool
 	At       Time   // when a Divided entry was made, by the job's clock
-	Measured *Tally // as in Tally
-	// Waiting has, as the Service of each step, lower bounds of how long the measured requests in flight had waited
-	// when the entry was made. The step without a name stands for all requests.
+	Measured *Tally // the part of this entry that counts measured requests; see Tally
+	// Waiting has, for each step, lower bounds of how long the measured requests in flight had waited when the entry
+	// was made. They are stored in the sketch Step.Service. The step without a name stands for all requests.
 	Waiting Steps
 
 	// Only the first entry of a stream has these.
@@ -42,7 +42,8 @@ type Entry struct {
 	Elapsed    time.Duration // how much of the plan had elapsed when the attempt began
 }
 
-// Followed says how a stream has followed its plan: which changes it knows, and how far its users have come.
+// Followed says how a stream has followed its plan: which changes of the load during the job it knows, and how far its
+// users have come.
 type Followed struct {
 	Changes uint32 // the number of changes, counted from the first
 	From    uint64 // the stream's position in the shard's plan when it learned of the last change
@@ -52,8 +53,8 @@ type Followed struct {
 	Stalled      uint64        // user-milliseconds in which the worker stood still, in stalls of a second or more
 	LongestStall time.Duration // the longest of these stalls
 
-	// Done is load.Plan.Done for a successor. It is set only in the last entry of a stream whose users leave iterations
-	// for a successor to run.
+	// Done encodes how many iterations each user has started; it becomes load.Plan.Done of the successor. It is set
+	// only in the last entry of a stream whose users leave iterations for a successor to run.
 	Done string
 }
 

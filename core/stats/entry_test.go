@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestAnEntryIsRefusedForWhatIsWrongWithIt(t *testing.T) {
+	// Each key is a part of the expected error message.
 	for want, spoil := range map[string]func(*Entry){
 		"attempt is 0":               func(e *Entry) { e.Stream.Attempt = 0 },
 		"n is 0":                     func(e *Entry) { e.N = 0 },

@@ -30,7 +30,7 @@ func Example() {
 	fmt.Println("lost: entry", lost[0].N)
 	outbox.Finish(now)
 
-	// The owner: accepts the next entry, and returns the number that it waits for.
+	// The gate: it accepts only the next entry, and returns the number that it waits for.
 	deliver := func() {
 		batch := outbox.Batch(now, 10)
 		outbox.Settle(false)
@@ -44,7 +44,7 @@ func Example() {
 	}
 	deliver()
 	deliver()
-	_ = outbox.Durable(now, 2) // the owner's checkpoint holds both
+	_ = outbox.Durable(now, 2) // the gate has stored both entries
 	fmt.Println("worker is done:", outbox.Done())
 
 	for _, w := range collector.TakeAll(start.Add(2 * time.Second)) {

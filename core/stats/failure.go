@@ -10,7 +10,7 @@ import (
 // Bounds of a list of failures. They keep entries and results small enough to be sent.
 const (
 	MaxFailuresOfCause = 3        // per step and cause
-	MaxFailures        = 32       // in all
+	MaxFailures        = 32       // in total
 	MaxFailureBytes    = 96 << 10 // bytes of all their texts
 	MaxExchangeURL     = 1 << 10  // bytes
 	MaxExchangeHeaders = 2 << 10  // bytes of all headers of a request, or of a response

@@ -26,6 +26,8 @@ func full[T any]() *T {
 	return fieldtest.Full[T](sketchWith(0, time.Second), Failed, &Tally{Counts: Counts{OK: 1}})
 }
 
+// decodesAsEncoded checks that a full value survives encoding and decoding. omit resets the fields that are not
+// encoded.
 func decodesAsEncoded[T any, P interface {
 	*T
 	wire.Message
@@ -86,7 +88,7 @@ func TestEveryCountIsAddedSubtractedAndBounded(t *testing.T) {
 	})
 }
 
-func TestASampleCountsAllThatItHas(t *testing.T) {
+func TestATallyCountsEveryFieldOfASample(t *testing.T) {
 	var tally Tally
 	tally.Sent(Sample{Followed: 1, Resent: 2, BytesSent: 3, BytesReceived: 4, Connected: 5, Reused: 6, Started: 7})
 	for _, s := range []Sample{
@@ -137,7 +139,7 @@ func TestMergingEntriesOmitsNothing(t *testing.T) {
 	require.Equal(t, want, merged(&Entry{Stream: later.Stream, N: later.N, K: later.K - 2, Divided: true}, later))
 }
 
-func TestSumsThatDoNotFitAreNotAddedInPart(t *testing.T) {
+func TestAMergeThatWouldOverflowChangesNothing(t *testing.T) {
 	const huge = math.MaxUint64
 	requests := Requests{Counts: Counts{OK: huge}}
 	requests.Merge(full[Requests]())
@@ -148,7 +150,7 @@ func TestSumsThatDoNotFitAreNotAddedInPart(t *testing.T) {
 	require.ErrorIs(t, Causes{{Count: huge}, {Count: 1}}.checkAgainst(&Counts{OK: huge}), ErrInvalid)
 }
 
-func TestEveryPartOfAnEntryCountsAsMemory(t *testing.T) {
+func TestMemoryEstimateIncludesEveryPartOfAnEntry(t *testing.T) {
 	large, text := sketchWith(1, time.Hour), strings.Repeat("x", 4096)
 	causes := Causes{{Example: text}}
 	for i, e := range []Entry{

@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/windtunnel/windtunnel/core/wire"
 	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // model is a job with several workers, a network that loses, repeats and reorders messages, the owning gate's Collector
@@ -20,10 +21,10 @@ type model struct {
 	clock   Clock
 	ended   bool
 
-	reports []report        // in transit to the owner, unordered
-	answers []func()        // in transit to a worker, unordered
-	taken   map[string]bool // "stream n" of the entries that the owner applied
-	client  map[int64]*Window
+	reports []report          // in transit to the owner, unordered
+	answers []func()          // in transit to a worker, unordered
+	taken   map[string]bool   // "stream n" of the entries that the owner applied
+	client  map[int64]*Window // the latest revision of each window that the client has received
 }
 
 type modelWorker struct {
@@ -71,6 +72,7 @@ func (m *model) worker(t *rapid.T) *modelWorker {
 	return m.workers[rapid.IntRange(0, len(m.workers)-1).Draw(t, "worker")]
 }
 
+// pass lets some time pass.
 func (m *model) pass(t *rapid.T) {
 	m.now += rapid.SampledFrom([]time.Duration{1e6, 60e6, 250e6, 900e6, 3e9}).Draw(t, "time")
 }
@@ -109,7 +111,7 @@ func (m *model) execute(t *rapid.T) {
 	w.box.Advance(w.position)
 }
 
-// flow is a period without faults, in which everything works.
+// flow simulates a period without faults, in which every worker records and reports each window.
 func (m *model) flow(t *rapid.T) {
 	for range rapid.IntRange(1, 12).Draw(t, "windows") {
 		m.now += m.config.Size
@@ -129,6 +131,7 @@ func (m *model) flow(t *rapid.T) {
 	}
 }
 
+// cut makes a worker turn its counts into entries, in one of three ways.
 func (m *model) cut(t *rapid.T) {
 	w := m.worker(t)
 	switch rapid.IntRange(0, 9).Draw(t, "how") {
@@ -150,6 +153,8 @@ func (m *model) send(t *rapid.T) {
 	m.handOver(t, w, batch, outcome)
 }
 
+// handOver gives a batch to the network. outcome is 0 if it is certainly not delivered, 1 if it is lost, 2 if it
+// arrives twice, and otherwise it arrives once.
 func (m *model) handOver(t require.TestingT, w *modelWorker, batch []*Entry, outcome int) {
 	if batch == nil {
 		return
@@ -216,6 +221,7 @@ func (m *model) applyAll(t require.TestingT, r report) {
 	}
 }
 
+// closed plays a worker that learns that the owner has closed its stream: it stops, and reports its final count.
 func (m *model) closed(t require.TestingT, w *modelWorker) {
 	w.box.Finish(m.now) // the load stops
 	w.box.Close()
@@ -233,6 +239,7 @@ func (m *model) answer(t *rapid.T) {
 	m.answers = slices.Delete(m.answers, i, i+1)
 }
 
+// hint tells the owner that a datacenter is alive, or that it has sent all entries up to some window.
 func (m *model) hint(t *rapid.T) {
 	k := m.config.Index(m.clock.At(m.now)) + rapid.Int64Range(-6, 40).Draw(t, "through")
 	datacenter := rapid.SampledFrom([]string{"east", "west"}).Draw(t, "datacenter")
@@ -244,8 +251,8 @@ func (m *model) hint(t *rapid.T) {
 	require.LessOrEqual(t, m.owner.closedThrough, m.config.Index(m.clock.At(m.now).Add(m.config.MaximumAge)))
 }
 
-// push sends all taken windows to the client: none may be lost, because no later revision would replace it. Not all
-// of them are logged at once.
+// push sends the windows that the owner has closed to the client: none may be lost, because no later revision would
+// replace it. Sometimes the owner then drops the windows that it need not keep.
 func (m *model) push(t *rapid.T) {
 	pending := m.owner.HasPending(m.clock.At(m.now))
 	windows := m.owner.TakeClosed(m.clock.At(m.now))
@@ -256,6 +263,7 @@ func (m *model) push(t *rapid.T) {
 	}
 }
 
+// show gives windows to the client, and checks that no revision is skipped.
 func (m *model) show(t require.TestingT, windows []*Window) {
 	for _, w := range windows {
 		if before := m.client[w.K]; before != nil {

@@ -116,7 +116,7 @@ func TestBinsAndAtMostAgreeWithTheDurations(t *testing.T) {
 		}
 		require.Empty(t, durations)
 		for range s.Bins() {
-			break // An iterator that continues after this panics.
+			break // An iterator that continues after this break panics.
 		}
 	})
 }

@@ -21,7 +21,8 @@ type OutboxConfig struct {
 	// ResendAfter is the time without a new durable entry after which all entries are sent again: 10 ms to 1
 	// minute.
 	ResendAfter time.Duration
-	// Divided is set in every entry: see Entry.
+	// Divided is copied to every entry. It means that the worker counts the requests of the warm-up separately; see
+	// Entry.
 	Divided bool
 }
 
@@ -74,17 +75,17 @@ type Outbox struct {
 	cutAt       Time  // Entry.At of the next entry
 	cutWindow   int64 // the window of the last cut entry, if anyCut
 	anyCut      bool
-	total       Counts // everything counted so far
-	position    uint64 // position in the schedule
-	cutPosition uint64 // position in the last cut entry
-	followed    Followed
-	finished    bool
-	closed      bool
+	total       Counts   // everything counted so far
+	position    uint64   // position in the schedule
+	cutPosition uint64   // position in the last cut entry
+	followed    Followed // which changes of its plan the stream knows, and how far its users have come
+	finished    bool     // Finish or Leave was called
+	closed      bool     // the gate has closed the stream
 
 	sent     []*Entry // numbered from durable+1, immutable
 	unsent   []*Entry // waiting for their numbers
-	durable  uint64
-	cursor   uint64 // the next number to send
+	durable  uint64   // the number of the last entry that the gate has stored
+	cursor   uint64   // the next number to send
 	batch    batch
 	progress time.Duration // when an entry last became durable, or sending last restarted
 	wanted   uint64        // the number in the last call of Want that had an effect
@@ -104,7 +105,7 @@ type OutboxCounters struct {
 	EntriesMerged uint64 // cut entries that were merged into another
 	EntriesResent uint64
 	Returned      uint64 // entries that were certainly not delivered and lost their numbers again
-	WantsIgnored  uint64 // calls of Want for a durable, unsent or repeated number
+	WantsIgnored  uint64 // calls of Want (the gate's hint of a missing entry) for a durable, unsent or repeated number
 	AfterFinish   uint64 // arrivals counted after Finish or Leave: they are in no entry
 }
 
@@ -118,7 +119,8 @@ func NewOutbox(config OutboxConfig, clock Clock, now time.Duration) (*Outbox, er
 	}, nil
 }
 
-// Statement is a worker's response to a close: everything that its stream counted, whether applied or not.
+// Statement is a worker's response when the gate closes a stream: everything that the stream counted, whether the gate
+// has applied it or not.
 type Statement struct {
 	Stream     Stream
 	Cumulative Counts

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Record counts an arrival that was sent and has ended at now.
+// Record counts an arrival that was sent and has ended at now. The outbox collects such counts for the current window,
+// and later cuts an entry from them: it turns them into an Entry and queues that for sending.
 func (o *Outbox) Record(now time.Duration, s Sample) {
 	if !o.prepareCount(now, 1) {
 		return
@@ -26,9 +27,9 @@ func (o *Outbox) Skip(now time.Duration, reason Reason, n uint64) error {
 	return o.Absorb(now, &t)
 }
 
-// Absorb counts what an engine tallied up to now. As far as the engine can determine, it must belong to the window
-// that contains now. It does not change t. If the counts do not fit 64 bits, the error is ErrInvalid and nothing is
-// counted.
+// Absorb counts what a load engine has tallied up to now. As far as the engine can determine, t must belong to the
+// window that contains now. Absorb does not change t. If the counts do not fit 64 bits, the error is ErrInvalid and
+// nothing is counted.
 func (o *Outbox) Absorb(now time.Duration, t *Tally) error {
 	total, ok := o.total.Add(t.Counts)
 	if !ok {
@@ -46,7 +47,7 @@ func (o *Outbox) Absorb(now time.Duration, t *Tally) error {
 // Advance sets the number of arrivals that are due so far. A smaller number than before has no effect.
 func (o *Outbox) Advance(position uint64) { o.position = max(o.position, position) }
 
-// Follow sets how the stream has followed its plan, for the next entries.
+// Follow sets the stream's progress in its plan, and the changes of the plan that it knows. The next entries report f.
 func (o *Outbox) Follow(f Followed) { o.followed = f }
 
 // Cut turns the counts of the windows that have ended at now into entries. A window in which nothing happened gets an
@@ -81,8 +82,8 @@ func (o *Outbox) Finish(now time.Duration) {
 	}
 }
 
-// Leave makes the last entry, which is not final: the load has ended before its schedule, nothing is counted after
-// it, and the stream waits to be closed.
+// Leave is Finish for a load that has ended before the end of its schedule. The last entry is not marked as final,
+// nothing is counted after it, and the stream waits to be closed.
 func (o *Outbox) Leave(now time.Duration) {
 	o.Flush(now)
 	o.finished = true
@@ -120,7 +121,7 @@ func (o *Outbox) cutEntry(final bool) {
 	o.tally = Tally{} // the entry now owns the sketches
 }
 
-// push queues an entry, and merges the oldest if there are too many.
+// push queues an entry, and merges the oldest entries if there are too many.
 func (o *Outbox) push(e *Entry) {
 	o.unsent = append(o.unsent, e)
 	o.limitUnsent()
@@ -133,7 +134,8 @@ func (o *Outbox) limitUnsent() {
 	}
 }
 
-// exceeds reports whether sent or unsent entries take more than their half of the memory.
+// exceeds reports whether entries take more than half of the memory limit. The sent and the unsent entries each get one
+// half.
 func (o *Outbox) exceeds(entries []*Entry) bool {
 	return o.config.Memory > 0 && memoryOf(entries) > o.config.Memory/2
 }

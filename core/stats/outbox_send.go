@@ -109,7 +109,8 @@ func (o *Outbox) Close() {
 	o.sent, o.unsent, o.batch = nil, nil, batch{}
 }
 
-// Statement returns everything counted so far: the response to a close, once the load has stopped.
+// Statement returns everything counted so far. The worker sends it when the gate has closed the stream, once the load
+// has stopped.
 func (o *Outbox) Statement() Statement {
 	return Statement{o.config.Stream, o.total, max(o.position, o.total.Planned())}
 }

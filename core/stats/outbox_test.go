@@ -9,6 +9,8 @@ import (
 
 const windowSize = 250 * time.Millisecond
 
+// newTestOutbox returns an outbox with the given bounds on its sent and its unsent entries. In the tests, Batch takes
+// the next entries to send, and Settle ends that batch: with true if it was certainly not delivered.
 func newTestOutbox(t *testing.T, sent, unsent int) *Outbox {
 	config := DefaultOutboxConfig(testStream(0), DefaultConfig())
 	config.Sent, config.Unsent = sent, unsent
@@ -17,7 +19,7 @@ func newTestOutbox(t *testing.T, sent, unsent int) *Outbox {
 	return box
 }
 
-// run records one sample in each of n windows and cuts them.
+// run records one sample in each of n windows, and calls Cut to turn each window into an entry.
 func run(box *Outbox, n int) {
 	for range n {
 		at := box.clock.origin
@@ -152,6 +154,8 @@ func TestOutboxResendsFromTheDurableMark(t *testing.T) {
 	require.EqualValues(t, 4, box.Counters().EntriesResent)
 }
 
+// Want passes on the gate's hint that it waits for an entry. The outbox sends again from that entry, but keeps the
+// earlier entries until they are durable.
 func TestWantIsAHintThatFreesNothing(t *testing.T) {
 	box := newTestOutbox(t, 8, 8)
 	run(box, 4)
@@ -278,7 +282,9 @@ func TestBuffersAreBoundedInBytes(t *testing.T) {
 	require.Equal(t, sent, counted, "no count is dropped")
 }
 
-func TestEntriesSayWhichChangesTheStreamFollowedAtTheirCut(t *testing.T) {
+// Followed says which changes of its plan, such as a new rate, a stream has applied. Each entry has the value from the
+// time at which it was made.
+func TestEntriesRecordThePlanChangesAppliedSoFar(t *testing.T) {
 	box, change := newTestOutbox(t, 64, 64), Followed{Changes: 1, From: 7}
 	run(box, 1)
 	box.Follow(change)

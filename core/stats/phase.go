@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Phases are the parts of a request's service time, in their order. A phase that a request did not have is 0. All zero:
-// they were not measured.
+// Phases are the parts of a request's service time, in their order. A phase that a request did not have is 0. If all
+// are 0, the phases were not measured.
 type Phases struct {
 	Lookup    time.Duration // DNS lookup of the target's name
 	Connect   time.Duration // until there was a connection, which another request may have made
@@ -90,6 +90,7 @@ func (p *PhaseTimes) reset() {
 	}
 }
 
+// memory returns the size of the sketches in bytes.
 func (p *PhaseTimes) memory() (n int) {
 	if p == nil {
 		return 0

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Source is the sender of a stream: one incarnation of one worker.
+// Source is the sender of a stream, the numbered entries of statistics from one attempt. It is one incarnation (one
+// start of the process) of one worker.
 type Source struct {
 	Worker      string
 	Incarnation uint64
@@ -26,16 +27,16 @@ func (s *Source) Fields(c *wire.Coder) {
 type Result uint8
 
 const (
-	RefusedMalformed  Result = iota // violates a rule, or contradicts earlier entries: breaks the stream
-	RefusedBroken                   // the stream was broken before
+	RefusedMalformed  Result = iota // the entry is invalid, or contradicts earlier ones; the stream is now broken
+	RefusedBroken                   // an earlier entry was malformed
 	RefusedUnknown                  // the stream was never opened
 	RefusedForeign                  // the stream belongs to another worker or incarnation
 	RefusedClosed                   // the stream was closed before the entry arrived: refused and counted
 	Gap                             // earlier entries, from Receipt.Next on, are missing
 	Duplicate                       // applied before
 	Applied                         // applied in an open window
-	AppliedLate                     // applied in a closed window's next revision
-	AppliedUnwindowed               // applied in the totals and Unwindowed only
+	AppliedLate                     // applied in a closed window, which is sent again
+	AppliedUnwindowed               // applied in the totals, but in no window
 	Results                         // the number of results
 )
 
@@ -58,7 +59,7 @@ func (r Result) String() string {
 // Receipt is the response to one entry.
 type Receipt struct {
 	Result Result
-	Next   uint64        // the number that the stream waits for ("want n"); 0 if there is no such stream
+	Next   uint64        // the number of the entry that the stream expects next; 0 if there is no such stream
 	Late   time.Duration // how long after its window's end it arrived, if that window was closed; else 0
 	Err    error         // why it was refused; nil otherwise
 }
@@ -71,7 +72,7 @@ const (
 	TooFarAhead                         // its window starts further ahead than the maximum age
 	Dropped                             // its window was dropped
 	Ended                               // the job has ended
-	Overflow                            // too many windows were held
+	Overflow                            // the collector is full, and has only later windows
 	UnwindowedReasons                   // the number of reasons
 )
 

@@ -33,8 +33,8 @@ type Plan struct {
 // arrivals, from none to all, was executed, and the others were not sent.
 type Reconciliation struct {
 	Sum   Line
-	Lines []Line // one per shard, ascending
-	Share Coverage
+	Lines []Line   // one per shard, ascending
+	Share Coverage // the share of the executed requests on which the quantiles are based
 }
 
 // Line is a shard's part of a Reconciliation, over all its attempts.

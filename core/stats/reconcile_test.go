@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/windtunnel/windtunnel/core/wire"
 	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 func TestAttemptsOfAShardAreOpenedOneAfterAnother(t *testing.T) {
@@ -47,6 +48,8 @@ func TestAttemptsOfAShardAreOpenedOneAfterAnother(t *testing.T) {
 	require.ErrorIs(t, c.Open(Stream{}, testSource, at(1)), ErrInvalid)
 }
 
+// After the gate has closed a stream, the worker responds with its total counts. What they have beyond the applied
+// entries counts as refused.
 func TestTheResponseToACloseShowsWhatWasRefused(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
@@ -78,6 +81,8 @@ func TestTheResponseToACloseShowsWhatWasRefused(t *testing.T) {
 	require.False(t, r.Incomplete(false))
 }
 
+// Each case has the attempts of a shard with 100 planned arrivals. Applied is what the gate has counted, Refused is
+// what a worker reported after its stream was closed, and Unknown bounds what a dead worker may have sent besides.
 func TestReconciliationAccountsForEveryPlannedArrival(t *testing.T) {
 	cut, five := Counts{OK: 90, NotSent: [Reasons]uint64{CutOff: 10}}, Counts{OK: 5}
 	for name, c := range map[string]struct {
@@ -115,14 +120,14 @@ func TestReconciliationAccountsForEveryPlannedArrival(t *testing.T) {
 			}},
 			Line{Applied: Counts{OK: 40}, Refused: five, WorkerLost: 55}, true,
 		},
-		"a successor did the rest": {
+		"a successor did the rest": { // a second attempt has run the rest of the plan
 			[]Account{
 				{Stream: attempt(1), Closed: true, Answered: true, Applied: Counts{OK: 40}},
 				{Stream: attempt(2), Final: true, Applied: Counts{OK: 50}},
 			},
 			Line{Applied: Counts{OK: 90}, WorkerLost: 10}, true,
 		},
-		"a successor is at it": {
+		"a successor is at it": { // the second attempt is still running
 			[]Account{
 				{Stream: attempt(1), Closed: true, Answered: true, Applied: Counts{OK: 40}},
 				{Stream: attempt(2), Applied: Counts{OK: 20}},
@@ -238,7 +243,7 @@ func TestCoverageSaysWhichWindowsHaveNoEntry(t *testing.T) {
 	require.InDelta(t, 1, Coverage{}.Fraction(), 0)
 }
 
-func TestEveryMessageSurvivesItsEncoding(t *testing.T) {
+func TestEveryMessageRoundTripsThroughItsEncoding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
 		for range 3 {
@@ -299,7 +304,7 @@ func TestConfigNamesWhatIsOutOfBounds(t *testing.T) {
 	require.ErrorIs(t, err, ErrInvalid)
 }
 
-func TestWindowsTileTimeAlsoBefore1970(t *testing.T) {
+func TestWindowsAreContiguousAlsoBefore1970(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := DefaultConfig()
 		at := Time(rapid.Int64Range(-1<<60, 1<<60).Draw(t, "at"))

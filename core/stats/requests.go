@@ -31,7 +31,7 @@ func (r *Requests) Merge(o *Requests) {
 	}
 }
 
-// count adds o without its causes.
+// count adds o without its causes. It returns false if a sum would overflow.
 func (r *Requests) count(o *Requests) bool {
 	sum, ok := r.Counts.Add(o.Counts)
 	if !ok || !r.Measures.Merge(&o.Measures) {
@@ -82,8 +82,9 @@ func (t *Tally) InRequests() Requests {
 // HasIterations reports whether arrivals consist of several requests.
 func (t *Tally) HasIterations() bool { return t.Requests != nil || len(t.Steps) > 0 }
 
-// requestsOf returns the requests of iterations, or nil if each arrival is one request. Early ledgers have only
-// steps. Each step then counts as one request, with its service time (from send to end) as its latency.
+// requestsOf returns the requests of iterations, or nil if each arrival is one request. Ledgers of early releases have
+// only steps, and no Requests. Each step then counts as one request, with its service time (from send to end) as its
+// latency.
 func requestsOf(reported *Requests, steps Steps) *Requests {
 	if reported != nil || len(steps) == 0 {
 		return reported

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// iteration returns what was counted of an iteration with two requests, with a pause of a second between them.
+// iteration returns the tally of one iteration with two requests, and a pause of a second between them.
 func iteration() (t Tally) {
 	for _, step := range []string{"list", "pay"} {
 		answer := Sample{Latency: 2 * time.Millisecond, Service: time.Millisecond, Status: 200}
@@ -22,7 +22,7 @@ func iteration() (t Tally) {
 	return t
 }
 
-func TestRequestsOfIterationsAreNotTheIterations(t *testing.T) {
+func TestRequestsAreCountedSeparatelyFromTheirIterations(t *testing.T) {
 	all, single := iteration(), Tally{}
 	all.NotSent(NotStarted, 3)
 	require.EqualValues(t, 1, all.Counts.OK)
@@ -37,7 +37,7 @@ func TestRequestsOfIterationsAreNotTheIterations(t *testing.T) {
 	require.Equal(t, single.Counts, single.InRequests().Counts)
 }
 
-// The parts of an iteration may be in different tallies, and in different entries.
+// A request and its step may be counted in different tallies, and so in different entries.
 func TestARequestCountsOnceWhereverItsStepIsCounted(t *testing.T) {
 	var step, request, sum Tally
 	step.Step("pay", Sample{Status: 200})
@@ -47,6 +47,7 @@ func TestARequestCountsOnceWhereverItsStepIsCounted(t *testing.T) {
 	require.EqualValues(t, 1, sum.InRequests().Counts.OK)
 }
 
+// A tally that an earlier version has stored has steps, but no Requests. Each of its steps counts as a request.
 func TestStoredStepsWithoutRequestsCountAsRequests(t *testing.T) {
 	stored, reported := iteration(), iteration()
 	stored.Requests, stored.Counts.Started = nil, 0
@@ -65,7 +66,8 @@ func TestStoredStepsWithoutRequestsCountAsRequests(t *testing.T) {
 	}
 }
 
-// encoded are two fields of counts, as on the wire and in ledgers.
+// encoded has two fields of Counts, as they are on the wire and in ledgers. The encoding adds interrupted requests to
+// the cancelled requests.
 type encoded struct{ Unknown, Cancelled uint64 }
 
 func (r *encoded) Fields(c *wire.Coder) {

@@ -16,7 +16,8 @@ type Snapshot struct {
 	total  Counts
 	causes Causes // causes of the arrivals in total; never changed
 	merges uint64
-	// requests counts the requests in total, without times, if some arrivals are iterations; never changed.
+	// requests counts the single requests of the arrivals in total, without their times. It is nil unless some arrivals
+	// are iterations, which may send several requests. It is never changed.
 	requests *Requests
 }
 

@@ -8,11 +8,13 @@ import (
 
 	"github.com/anishathalye/porcupine"
 	"github.com/stretchr/testify/require"
-	"github.com/windtunnel/windtunnel/core/wire"
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/core/wire"
 )
 
+// anySlot generates a Slot: the cumulative counts of a stream as of its entry N.
 func anySlot() *rapid.Generator[Slot] {
 	return rapid.Custom(func(t *rapid.T) Slot {
 		return Slot{
@@ -36,6 +38,8 @@ func TestJoiningSlotsIsCommutativeAssociativeAndIdempotent(t *testing.T) {
 	})
 }
 
+// Two slots with the same N should be equal. If they are not, Join picks the same slot in either order of its
+// arguments.
 func TestSlotsThatDifferInAnyCountAreJoinedInOneWay(t *testing.T) {
 	for _, more := range []Counts{
 		{OK: 1}, {Failed: 1}, {Unknown: 1}, {NotSent: [Reasons]uint64{WorkerLost: 1}}, {NoResources: 1},

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -11,7 +12,9 @@ import (
 type raw struct {
 	zeros, sumHigh, sumLow uint64
 	min, max               int64
-	packed                 []byte
+	// packed has the bins as varints: the index of the first bin, the number of bins, and their counts. A count of 0 is
+	// followed by the number of further zeros.
+	packed []byte
 }
 
 func (r *raw) Fields(c *wire.Coder) {

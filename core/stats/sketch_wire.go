@@ -14,9 +14,10 @@ func (s *Sketch) AppendBinary(b []byte) ([]byte, error) { return wire.Append(b, 
 // UnmarshalBinary decodes b into s. It refuses everything that no Sketch could have encoded.
 func (s *Sketch) UnmarshalBinary(b []byte) error { return wire.Unmarshal(b, s) }
 
-// Fields implements wire.Message. It encodes zeros, sum, minimum, maximum, and the bins as varints: the first bin's
-// number, the number of bins, and their counts, where a 0 is followed by the number of further zeros. The first and
-// the last count are not 0. The total count is their sum and the zeros.
+// Fields implements wire.Message. A Sketch is a histogram of durations. Its encoding has the number of durations of 0,
+// the sum, the minimum, the maximum, and the bins. The bins are varints: the first bin's index, the number of bins, and
+// their counts, where a count of 0 is followed by the number of further empty bins. The first and the last count are
+// not 0. The total count is not encoded, because it follows from the other counts.
 func (s *Sketch) Fields(c *wire.Coder) {
 	if !c.Decoding() && s.count == 0 { // most sketches of an entry are empty
 		return
@@ -74,7 +75,8 @@ func (s *Sketch) decodeBins(packed []byte) (wrong string) {
 	return s.contradiction()
 }
 
-// decodeCounts reads the counts of the bins, which are all 0, from b.
+// decodeCounts reads the counts of the bins from b into s.bins, which must be zeroed. It returns what is wrong with b,
+// if anything.
 func (s *Sketch) decodeCounts(b []byte) (wrong string) {
 	for i := 0; i < len(s.bins); i++ {
 		var n, carry uint64
@@ -147,6 +149,7 @@ func near(d time.Duration, bin int) bool {
 	return -1 <= off && off <= 1
 }
 
+// lowest returns the index of the lowest bin that is not empty, or zeroBin.
 func (s *Sketch) lowest() int {
 	if s.zeros > 0 {
 		return zeroBin
@@ -154,6 +157,7 @@ func (s *Sketch) lowest() int {
 	return s.first
 }
 
+// highest returns the index of the highest bin that is not empty, or zeroBin.
 func (s *Sketch) highest() int {
 	if len(s.bins) == 0 {
 		return zeroBin
@@ -161,6 +165,7 @@ func (s *Sketch) highest() int {
 	return s.first + len(s.bins) - 1
 }
 
+// less compares two 128-bit numbers.
 func less(aHigh, aLow, bHigh, bLow uint64) bool {
 	return aHigh < bHigh || aHigh == bHigh && aLow < bLow
 }

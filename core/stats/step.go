@@ -8,10 +8,10 @@ import (
 
 // Bounds of the steps of one workflow. With them, an entry stays small enough to be sent.
 const (
-	MaxSteps       = 32 // distinct names; further names are counted under OtherSteps
-	MaxStepName    = 64 // bytes
-	MaxStepCauses  = 16 // distinct causes of one step
-	MaxStepExample = 100
+	MaxSteps       = 32  // distinct names; further names are counted under OtherSteps
+	MaxStepName    = 64  // bytes
+	MaxStepCauses  = 16  // distinct causes of one step
+	MaxStepExample = 100 // bytes of the example text of one cause
 )
 
 // OtherSteps is the name under which a workflow's steps beyond MaxSteps are counted.

@@ -37,7 +37,7 @@ type Sample struct {
 	SendLag time.Duration // from the planned start to the send
 	Stalled time.Duration // the part of Latency in which the worker stood still
 
-	Reason   Reason // if NotSent: Cancelled, or anything else for NoResources
+	Reason   Reason // if NotSent: Cancelled; any other value counts as NoResources
 	Status   int    // status code of the response; 0 if there is none
 	Cause    string // what happened, if Status does not show it: Cause.Name, at most MaxCauseName bytes
 	Err      error  // its text becomes the cause's example, so it must not contain secrets; may be nil
@@ -54,8 +54,8 @@ type Sample struct {
 // isMeasured reports whether the sample's times say something about the target.
 func (s *Sample) isMeasured() bool { return s.Outcome != NotSent && s.Outcome != Interrupted }
 
-// Measures are the sketches of a set of samples. Each includes every sample: unknown ones with the time until they
-// were given up, because omitting them would hide the worst cases.
+// Measures are the sketches (latency histograms) of a set of samples. Each includes every sample. A sample with the
+// outcome Unknown counts with the time until it was given up, because omitting it would hide the worst cases.
 type Measures struct {
 	Latency Sketch
 	Service Sketch
@@ -158,7 +158,8 @@ type Tally struct {
 	// Measured is the part of the tally by which the target is judged, without examples of failures. It is nil if that
 	// is the whole tally. Only tallies that a worker drains have it: see load.Tally.
 	Measured *Tally
-	// Waiting is as in Entry. It describes a moment, so Merge leaves it out.
+	// Waiting has, by step, how long the requests in flight have waited; see Entry.Waiting. It describes a moment, so
+	// Merge leaves it out.
 	Waiting Steps
 }
 
@@ -172,7 +173,7 @@ func (t *Tally) Sent(s Sample) {
 	t.Causes.countSample(&s)
 }
 
-// Started counts a request that is being sent, in a step or in none ("").
+// Started counts a request that is being sent. step is "" if the request belongs to no step.
 func (t *Tally) Started(step string) {
 	t.Counts.Started++
 	if step != "" {
@@ -195,8 +196,8 @@ func (t *Tally) Request(s Sample) {
 	r.Causes.countSample(&s)
 }
 
-// requests returns Requests, which the first step or request creates. Without Requests, the tally would seem to come
-// from a ledger that has only steps: see requestsOf.
+// requests returns t.Requests, which the first step or request creates. A tally with steps must have Requests:
+// otherwise requestsOf takes it for a tally from an early ledger, which has only steps.
 func (t *Tally) requests() *Requests {
 	if t.Requests == nil {
 		t.Requests = &Requests{}

@@ -4,10 +4,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Window is the complete value of window K in one revision, from all streams. A late entry causes a new revision. A
-// greater revision replaces a smaller one; they are never added. It shares no memory with the Collector.
+// Window holds the statistics of all streams for one interval of a job's clock. A late entry causes a new revision. A
+// greater revision replaces a smaller revision; they are never added. A Window shares no memory with the Collector.
 type Window struct {
-	K        int64
+	K        int64  // the index of the interval
 	Revision uint32 // from 1; increases by one each time the Collector returns the window
 	Parts    []Part // ascending by datacenter, then workflow; only parts with at least one entry
 }
@@ -19,7 +19,7 @@ type Part struct {
 	Streams    uint32 // how many streams have an entry in it
 	Entries    uint32 // how many entries were added up
 	Merged     uint32 // how many other entries the workers merged into these entries
-	Tally      Tally  // without causes
+	Tally      Tally  // without the causes of errors
 }
 
 // Counts returns the sum over the parts.

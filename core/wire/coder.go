@@ -21,11 +21,11 @@ type Coder struct {
 	// Decoding only.
 	next     int            // the number of the next field in buf, 0 if there is none
 	kind     protowire.Type // its wire type
-	stored   bool           // MaxDepth and MaxElements do not apply
+	stored   bool           // the input is stored data, to which MaxDepth and MaxElements do not apply
 	depth    int
 	elements int // decoded so far, in all lists
 	err      error
-	recent   *recentStrings // nil without a Scratch
+	recent   *recentStrings // cache of decoded strings; nil unless the caller has passed a Scratch
 }
 
 // Decoding reports whether the message is being decoded, for the rare field whose form in memory differs from its
@@ -126,7 +126,7 @@ func (c *Coder) advance(minimum int) {
 	}
 }
 
-// consume reads one varint, which must be in its shortest form.
+// consume reads one varint, which must be in its shortest form. n is the field number for an error.
 func (c *Coder) consume(n int) (v uint64, ok bool) {
 	if len(c.buf) > 0 && c.buf[0] < 0x80 {
 		v = uint64(c.buf[0])

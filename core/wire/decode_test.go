@@ -18,10 +18,12 @@ func TestZeroMessageIsNoBytes(t *testing.T) {
 	require.NotEmpty(t, wire.Marshal(&outer{Maybe: &inner{}}))
 }
 
+// field encodes a length-delimited field with the number n.
 func field(n protowire.Number, value string) []byte {
 	return protowire.AppendString(protowire.AppendTag(nil, n, protowire.BytesType), value)
 }
 
+// number encodes a varint field with the number n.
 func number(n protowire.Number, value uint64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(nil, n, protowire.VarintType), value)
 }
@@ -139,6 +141,7 @@ func TestBytesAliasTheInputAndStringsDoNot(t *testing.T) {
 	require.Equal(t, 4, cap(m.Blob), "appending to it must not write into the input")
 }
 
+// refusing is a message whose Fields method rejects the value 3.
 type refusing struct{ N uint64 }
 
 func (m *refusing) Fields(c *wire.Coder) {
@@ -154,6 +157,7 @@ func TestMessageRefusesItsOwnValue(t *testing.T) {
 	require.NoError(t, wire.Unmarshal(wire.Marshal(&refusing{N: 4}), &refusing{}))
 }
 
+// disorderly is a message whose Fields method lists its field numbers out of order.
 type disorderly struct{ A, B uint64 }
 
 func (m *disorderly) Fields(c *wire.Coder) {

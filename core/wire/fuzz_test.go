@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// FuzzUnmarshal checks that any input is either refused or, except for unknown fields, the one encoding of its value.
 func FuzzUnmarshal(f *testing.F) {
 	full := wire.Marshal(&outer{
 		U: 1, I: -1, B: true, D: time.Second, F: 1.5, Hash: 1 << 63, Color: 3, Cores: -4, S: "s",

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// List visits a list of messages, in order. Elements with only zero fields are kept.
+// List encodes or decodes field number n as a list of messages, in order. Elements with only zero fields are kept.
 func List[T any, P pointer[T]](c *Coder, n int, list *[]T) {
 	if !c.decoding {
 		c.visit(n)

@@ -12,7 +12,7 @@ type pointer[T any] interface {
 	Message
 }
 
-// Nested visits a message inside a message. It is omitted if all its fields are zero.
+// Nested encodes or decodes m as field n of the enclosing message. The field is omitted if all fields of m are zero.
 func Nested(c *Coder, n int, m Message) {
 	c.visit(n)
 	if !c.decoding {
@@ -45,7 +45,7 @@ func Nested(c *Coder, n int, m Message) {
 	}
 }
 
-// Optional visits a message that may be absent. A present message is kept even if all its fields are zero.
+// Optional is like Nested, for a message that may be absent. A present message is kept even if all its fields are zero.
 func Optional[T any, P pointer[T]](c *Coder, n int, p **T) {
 	c.visit(n)
 	if !c.decoding {

@@ -105,6 +105,8 @@ func TestPlainNamesTheFieldThatItCannotSend(t *testing.T) {
 		func() { wire.Plain(new(map[bool]int)) })
 }
 
+// These types embed a struct with a Fields method. The promoted types inherit that method, which omits their other
+// fields. The declared types have a Fields method of their own.
 type (
 	Header struct{ ID uint64 }
 	Marker struct{}

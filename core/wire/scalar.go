@@ -7,7 +7,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Uint64 visits a number that is usually small.
+// Uint64 visits field n, a number that is usually small. To visit a field is to encode *v, or to decode into *v,
+// depending on the Coder's direction.
 func (c *Coder) Uint64(n int, v *uint64) {
 	c.visit(n)
 	if c.decoding {

@@ -2,7 +2,8 @@ package wire
 
 import "google.golang.org/protobuf/encoding/protowire"
 
-// Bytes visits a byte slice. When decoded, it aliases the input; an empty one is nil.
+// Bytes visits a byte slice: it encodes or decodes *v as field number n, depending on the direction of c. A decoded
+// slice aliases the input, and is nil if it is empty.
 func (c *Coder) Bytes(n int, v *[]byte) {
 	if c.decoding {
 		*v = c.getBytes(n)
@@ -67,8 +68,8 @@ func Texts[S ~string](c *Coder, n int, list *[]S) {
 	}
 }
 
-// Uint64s visits a list of numbers, in order (packed). Ascending numbers are shortest as differences, which the
-// message must compute itself.
+// Uint64s visits a list of numbers, in order, as a packed repeated field. It does no delta encoding: a message with
+// ascending numbers can save space by passing their differences.
 func (c *Coder) Uint64s(n int, list *[]uint64) {
 	if c.decoding {
 		*list = c.getPacked(n)

@@ -71,6 +71,7 @@ func (m *outer) Fields(c *wire.Coder) {
 	c.Uint64(1000, &m.Last)
 }
 
+// sometimes draws either a value from g or the zero value.
 func sometimes[T any](t *rapid.T, g *rapid.Generator[T]) T {
 	var zero T
 	if rapid.Bool().Draw(t, "there") {
@@ -146,8 +147,8 @@ func outerSchema() schema {
 	return s
 }
 
-// known returns b without its unknown fields, as a codec without knowledge of the canonical form would. b must be
-// decodable.
+// known returns the encoded message b without the fields that the schema lacks. It uses protowire, so that it does not
+// depend on the package under test. b must be decodable.
 func known(t require.TestingT, s schema, b []byte) (kept []byte) {
 	for len(b) > 0 {
 		n, _, size := protowire.ConsumeField(b)
@@ -180,7 +181,7 @@ func canonical(t require.TestingT, b []byte) {
 	require.Equal(t, string(known(t, outerSchema(), b)), string(wire.Marshal(&m)))
 }
 
-func TestBytesThatDecodeAreTheOnlyOnesForTheirValue(t *testing.T) {
+func TestOnlyTheCanonicalEncodingOfAValueIsAccepted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := outers.Draw(t, "m")
 		b := wire.Marshal(&m)

@@ -26,30 +26,31 @@ var (
 	errLeft     = errors.New("it was asked to stop")
 )
 
-// attempt is one attempt of a shard that this worker runs. The streams task owns it; the engine's task uses only the
-// tally, the provided values, the changes, mayRelease and the context.
+// attempt is one attempt of a shard that this worker runs. Its engine sends the load, in a task of its own. The streams
+// task (Worker.streamsLoop) owns the attempt; the engine's task uses only the tally, the provided values, the changes,
+// mayRelease and the context.
 type attempt struct {
 	worker      *Worker
 	run         protocol.Run
-	outbox      *stats.Outbox
+	outbox      *stats.Outbox // holds the entries until the gate acknowledges them
 	windows     stats.Config
-	planClock   planClock
+	planClock   planClock     // a monotonic clock that also counts the time for which the machine was suspended
 	clock       stats.Clock   // the job's clock; it takes instants of planClock
 	clockAhead  time.Duration // how far the wall clock was ahead of the job's clock
-	tally       load.Tally
-	recorded    stats.Tally // recorded since the last call of absorb; empty in between
-	inFlight    inFlight
-	soFar       soFar
-	window      int64        // the window of the last call of absorb
-	hasSteps    bool         // its engine has recorded steps, or requests of iterations
-	hasParts    bool         // its entries may have stats.Entry.Measured or stats.Entry.Waiting
-	hasFailures bool         // it has recorded failures with their replies
-	deadline    atomic.Int64 // core.Instant
+	tally       load.Tally    // where the engine records its requests
+	recorded    stats.Tally   // recorded since the last call of absorb; empty in between
+	inFlight    inFlight      // estimates how long the requests in flight have waited
+	soFar       soFar         // all that the attempt has measured so far
+	window      int64         // the window of the last call of absorb
+	hasSteps    bool          // its engine has recorded steps, or requests of iterations
+	hasParts    bool          // its entries may have stats.Entry.Measured or stats.Entry.Waiting
+	hasFailures bool          // it has recorded failures with their replies
+	deadline    atomic.Int64  // core.Instant
 	began       core.Instant
-	lease       *lease
-	provided    provided
-	changes     changes
-	users       users
+	lease       *lease   // allows it to send load while the manager acknowledges heartbeats
+	provided    provided // values from responses, for later workflows
+	changes     changes  // changes of the plan while it runs, such as a new rate or a pause
+	users       users    // the progress of its virtual users, if the plan has a fixed number of users
 	cancel      context.CancelFunc
 	callContext context.Context // ends when the attempt is forgotten; calls about it then end, too
 	forget      context.CancelFunc
@@ -130,8 +131,9 @@ func (a *attempt) provide(v load.Value) {
 	}
 }
 
-// mayRelease is called in the same step in which requests are sent. A worker whose lease has ended may have been
-// given up: it must not send what a successor may already be sending.
+// mayRelease returns an error if the engine must not send requests now. The engine calls it in the same step in which
+// it sends them. Once the lease has ended, the manager may have declared the worker dead, so the worker must not send
+// what a successor may already be sending.
 func (a *attempt) mayRelease() error {
 	now := a.worker.env.Now()
 	switch {
@@ -227,8 +229,8 @@ func outcomeOf(err error) (state protocol.EndState, rest bool) {
 	}
 }
 
-// absorb counts what the engine recorded since the last call. The first call in a new window attributes these counts
-// to the previous window. now is an instant of planClock.
+// absorb moves what the engine has recorded since the last call into the outbox. The first call in a new window
+// attributes these counts to the previous window. now is an instant of planClock.
 func (a *attempt) absorb(now core.Instant) {
 	defer a.recorded.Reset() // Reset keeps its memory
 	a.outbox.Follow(a.followed(now))

@@ -10,7 +10,8 @@ import (
 )
 
 // running returns the reply to a manager's run request. An attempt with a remainder, a part of its plan that it has not
-// run, is not reported as ended before all its entries are durable: a successor's start depends on them.
+// run, is not reported as ended before the gate has acknowledged all its entries: where a successor starts depends on
+// them.
 func (a *attempt) running() protocol.Running {
 	if !a.hasEnded() || a.remainder && !a.outbox.Done() {
 		return protocol.Running{}
@@ -63,8 +64,8 @@ func (a *attempt) reportCounts() {
 	})
 }
 
-// callUntilAnswered repeats a call to the manager until it gets a response (a result or a refusal), or the attempt is
-// forgotten. After a reply the streams task runs done.
+// callUntilAnswered repeats a call to the manager until it gets a response (a result or a refusal), or the worker
+// forgets the attempt. After a response, done runs on the task that owns the worker's attempts.
 func (a *attempt) callUntilAnswered(method string, request wire.Message, done func()) {
 	w := a.worker
 	err := w.retries.Call(a.callContext, w.env, func(ctx context.Context) error {

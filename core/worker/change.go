@@ -8,12 +8,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// changes passes the changes of an attempt's plan from the streams task to the engine. In return, the engine reports
-// which changes it has applied, and the attempt's entries carry that report to the gate.
+// changes passes the changes of an attempt's plan from the worker's task that manages attempts to the load engine. In
+// return, the engine reports which changes it has applied, and the attempt's entries carry that report to the gate.
 type changes struct {
-	offered  atomic.Pointer[[]load.Change]
-	followed atomic.Pointer[stats.Followed]
-	learned  []learned // The engine's task owns it until the engine has returned.
+	offered  atomic.Pointer[[]load.Change]  // all changes that the worker has received
+	followed atomic.Pointer[stats.Followed] // the changes that the engine has taken
+	learned  []learned                      // The engine's task owns it until the engine has returned.
 }
 
 // learned is a moment at which an engine learned of changes.
@@ -29,7 +29,8 @@ func (c *changes) offer(all []load.Change) {
 	}
 }
 
-// followChanges implements load.Assignment.Changes.
+// followChanges implements load.Assignment.Changes. It returns all changes so far, and records that the engine knows
+// them from arrival number next on.
 func (a *attempt) followChanges(next uint64) []load.Change {
 	c := &a.changes
 	all := *c.offered.Load()
@@ -40,7 +41,7 @@ func (a *attempt) followChanges(next uint64) []load.Change {
 	return all
 }
 
-// maxCatchUp is for how long an engine may wait for a changed plan to catch up, without counting that as missed load.
+// maxCatchUp is how far an engine may be ahead of a changed plan before its wait for the plan counts as missed load.
 const maxCatchUp = time.Second
 
 // displaced returns how many arrivals of a plan were not sent at their time because the engine learned of a change

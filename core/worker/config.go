@@ -36,7 +36,7 @@ type Config struct {
 	StopWithin time.Duration
 }
 
-// Values that rare branches use.
+// The extreme settings that rare branches (buggify points) use in simulated runs.
 const (
 	minCommands        = 16
 	shortStop          = time.Second
@@ -48,7 +48,8 @@ const (
 // maxBuffered bounds the memory of one attempt's entries that the gate does not have yet, in bytes.
 const maxBuffered = 8 << 20
 
-// heartbeatsPerSilence is the minimum number of heartbeats in the time that an attempt may run without a reply.
+// heartbeatsPerSilence is the minimum number of heartbeats within the time for which an attempt may keep running
+// without a reply from the manager.
 const heartbeatsPerSilence = 3
 
 // Engine is a kind of load that a worker can run. Jobs select it by Name.
@@ -57,7 +58,7 @@ type Engine struct {
 	Engine load.Engine
 }
 
-// DefaultConfig returns the defaults of the control plane.
+// DefaultConfig returns the default settings. The caller must still set Name, Manager and Engines.
 func DefaultConfig() Config {
 	return Config{
 		Listen:      "127.0.0.1:0",

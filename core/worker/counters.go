@@ -30,11 +30,11 @@ func (c *counters) list(commands *role.Commands) []role.Counter {
 		{Name: "commands_refused", Count: &commands.Refused}, // the queue was full
 		{Name: "reports_unsent", Count: &c.reportsUnsent},    // they are sent again
 		{Name: "calls_failed", Count: &c.callsFailed},        // calls to the manager, which are repeated
-		{Name: "entries_dropped", Count: &c.entriesDropped},  // no gate took them within the retention
+		{Name: "entries_dropped", Count: &c.entriesDropped},  // no gate acknowledged them in time
 		{Name: "runs_refused", Count: &c.runsRefused},        // load that could not be run
-		{Name: "stale_refused", Count: &c.staleRefused},      // requests with an old token
+		{Name: "stale_refused", Count: &c.staleRefused},      // requests with a stale fencing token
 		{Name: "runs_declined", Count: &c.runsDeclined},      // load refused during a shutdown
 		{Name: "attempts_cut_off", Count: &c.attemptsCutOff}, // stopped because no manager responded
-		{Name: "values_dropped", Count: &c.valuesDropped},    // beyond what a workflow may provide
+		{Name: "values_dropped", Count: &c.valuesDropped},    // too many values for dependent workflows
 	}
 }

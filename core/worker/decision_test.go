@@ -65,7 +65,7 @@ func TestAnEnginesErrorDecidesHowItsAttemptEnded(t *testing.T) {
 	for _, c := range []struct {
 		err   error
 		state protocol.EndState
-		rest  bool
+		rest  bool // whether a successor may run the rest of the plan
 	}{
 		{nil, protocol.EndCompleted, false},
 		{fmt.Errorf("engine: %w", errCutOff), protocol.EndCutOff, true},
@@ -81,6 +81,7 @@ func TestAnEnginesErrorDecidesHowItsAttemptEnded(t *testing.T) {
 	}
 }
 
+// An attempt extracts named values from responses, for later workflows. A second value for a name is ignored.
 func TestTheFirstValueOfANameStays(t *testing.T) {
 	var p provided
 	require.True(t, p.add(load.Value{Name: "a", Value: "1"}))
@@ -112,8 +113,8 @@ func TestTheLevelSpacesPeriodicReports(t *testing.T) {
 	}
 }
 
-// absorbing returns the entries of an attempt whose engine recorded one request and that is absorbed at the given
-// instants.
+// absorbing returns the entries of an attempt. At each of the given instants, its engine records one request, and
+// attempt.absorb moves the recorded counts to the outbox.
 func absorbing(t *testing.T, at ...core.Instant) []*stats.Entry {
 	windows := stats.DefaultConfig()
 	windows.Size = time.Second

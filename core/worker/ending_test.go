@@ -28,6 +28,8 @@ func slowToStop(arrivals int) func(*Config) {
 	})
 }
 
+// In these tests, the script plays the worker's manager. With s.times.NoGate, the manager tells the worker that it has
+// no gate, so that the worker stops its load (is cut off).
 func TestTheFirstReasonToStopDecidesHowAnAttemptEnds(t *testing.T) {
 	playExact(t, slowToStop(1), func(r *check.Run, s *stage) {
 		s.start(time.Minute)
@@ -45,7 +47,7 @@ func TestACutOffAttemptNeedsASuccessorOnlyIfItsPlanHasLoadLeft(t *testing.T) {
 	users := func(d time.Duration) load.Plan { return load.WithUsers(load.Stage{From: 1, To: 1, For: d}) }
 	for name, c := range map[string]struct {
 		plan load.Plan
-		rest bool
+		rest bool // whether the worker reports that load is left for a successor
 	}{
 		"arrivals are left":      {load.Plan{Rate: load.PerSecond(11), Duration: time.Second}, true},
 		"every arrival is taken": {load.Plan{Rate: load.PerSecond(10), Duration: time.Second}, false},
@@ -75,7 +77,7 @@ func TestAnAttemptIsForgottenOnceNobodyNeedsAnythingOfIt(t *testing.T) {
 		"the gate closes it":               {protocol.Mark{Closed: true}, false},
 	} {
 		playExact(t, nil, func(r *check.Run, s *stage) {
-			s.marking = false
+			s.marking = false // The manager does not acknowledge entries by itself.
 			s.start(700 * time.Millisecond)
 			s.sleep(time.Second)
 			s.mark(c.mark)
@@ -111,7 +113,7 @@ func TestAWorkerThatIsReplacedDuringShutdownKeepsItsShutdownDeadline(t *testing.
 		s.worker.Stop()
 		s.sleep(2 * time.Second)
 		requested := s.at.leftAt
-		s.conflict = true
+		s.conflict = true // Another process takes the worker's name.
 		s.sleep(2 * time.Second)
 		require.Equal(r, requested, s.at.leftAt)
 		require.ErrorIs(r, s.result, ErrDisplaced)

@@ -19,13 +19,13 @@ import (
 // connection is the heartbeat task's view of the worker's manager.
 type connection struct {
 	registered bool
-	broken     bool          // a heartbeat got no response: reports may be lost, too
-	failed     int           // calls since the last reply
-	gateBoot   uint64        // boot id of the gate, from the last manager that responded
-	term       uint64        // term of the last manager that responded
-	interval   time.Duration // between heartbeats, as set by the manager
-	silence    time.Duration // the manager's limit on running load without an acknowledged heartbeat, as last logged
-	watch      jobclock.Watch
+	broken     bool           // a heartbeat got no response: reports may be lost, too
+	failed     int            // calls since the last reply
+	gateBoot   uint64         // boot id of the gate, from the last manager that responded
+	term       uint64         // term of the last manager that responded
+	interval   time.Duration  // between heartbeats, as set by the manager
+	silence    time.Duration  // the manager's limit on running load without an acknowledged heartbeat, as last logged
+	watch      jobclock.Watch // detects that this machine was suspended
 }
 
 // heartbeatLoop registers at the manager and sends it heartbeats. Only an acknowledged heartbeat renews the leases,
@@ -207,7 +207,8 @@ func (w *Worker) callManager(c *connection, sent core.Instant) (protocol.Manager
 		protocol.MethodWorkerHeartbeat, &beat)
 }
 
-// streams asks the streams task which streams are running.
+// streams returns the streams of the running attempts. It asks the streams task, which owns the attempts and runs the
+// functions that are queued in w.commands.
 func (w *Worker) streams(ctx context.Context) ([]stats.Stream, error) {
 	done := core.NewLatch(w.env)
 	var streams []stats.Stream // read only after done has opened

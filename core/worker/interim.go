@@ -18,15 +18,15 @@ const (
 	interimFor = time.Minute
 )
 
-// soFar is all that an attempt has measured. See measured.Interim.
+// soFar is all that an attempt has measured so far: the source of its interim totals. See measured.Interim.
 type soFar struct {
 	tally   stats.Tally
-	waiting stats.Steps
+	waiting stats.Steps  // by step, how long the requests in flight have waited
 	durable uint64       // the outbox's last durable entry when waitsAt was set
-	waitsAt core.Instant // since when entries wait without any progress; 0: none waits
+	waitsAt core.Instant // since when entries have waited without a new acknowledgement; 0 if no entry waits
 }
 
-// add counts what an engine has recorded.
+// add counts what a load engine has recorded. It takes only the measured requests, which exclude the warm-up.
 func (s *soFar) add(recorded *stats.Tally) {
 	part := *cmp.Or(recorded.Measured, recorded)
 	part.Failures, part.Measured = nil, nil
@@ -34,7 +34,8 @@ func (s *soFar) add(recorded *stats.Tally) {
 	s.waiting = recorded.Waiting
 }
 
-// interimAt returns from when on the worker sends interim totals of an attempt. ok is false if it needs none.
+// interimAt returns the earliest time at which the worker sends the attempt's next interim totals. ok is false if the
+// attempt needs no interim totals.
 func (a *attempt) interimAt(now core.Instant) (at core.Instant, ok bool) {
 	s := &a.soFar
 	if entries, _ := a.outbox.Fill(); entries == 0 || a.run.Measure == nil {

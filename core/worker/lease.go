@@ -9,12 +9,13 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// leases decide whether attempts may send. A manager that has received nothing from a worker for long enough has
+// leases decide whether attempts may send load. A manager that has received nothing from a worker for long enough has
 // another worker run its attempts. So each attempt has a lease, which holds while heartbeats are acknowledged, and ends
-// for good when none was acknowledged for a timeout called the silence. The manager sets the silence with each attempt,
-// because it waits for the same time.
+// for good when none was acknowledged for a timeout called the silence. The manager sends this timeout with each
+// attempt, so that manager and worker use the same value.
 //
-// The heartbeat task renews leases, the streams task grants them, and engines check them from their own tasks.
+// The heartbeat task renews leases, the task that manages the streams grants them, and the engines, which send the
+// load, check them from their own tasks.
 type leases struct {
 	answered atomic.Int64 // core.Instant at which the newest acknowledged heartbeat was sent
 

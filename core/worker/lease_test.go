@@ -10,6 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// A lease lets a worker run load for a limited time after it has sent its last acknowledged heartbeat. grant takes the
+// current time and that limit. renew takes the current time and when the heartbeat was sent, and reports whether the
+// reply came too late for a lease.
 func TestALeaseExpiresAfterItsTimeoutWithoutAnAcknowledgedHeartbeat(t *testing.T) {
 	var l leases
 	short, long := l.grant(0, 3*time.Second), l.grant(0, 10*time.Second)
@@ -44,14 +47,14 @@ func TestHeartbeatsAreOftenEnoughForEveryLease(t *testing.T) {
 	require.Equal(t, time.Minute, l.interval(time.Minute))
 }
 
-func TestHowLongLoadRunsWithoutAnAnswerIsTheManagersDecision(t *testing.T) {
+func TestTheManagerSetsHowLongLoadRunsWithoutAResponse(t *testing.T) {
 	for _, silence := range []time.Duration{3 * time.Second, 25 * time.Second} {
 		playAll(t, func(r *check.Run, s *stage) {
 			request := s.request(time.Minute)
 			request.Silence = silence
 			s.callRun(request)
 			s.sleep(2 * time.Second)
-			s.deaf = true
+			s.deaf = true // the manager stops responding to heartbeats
 			s.sleep(40 * time.Second)
 			require.Less(r, s.released.Sub(s.lastReport), silence, "not one request later")
 			require.Greater(r, s.released.Sub(s.lastReport), silence-time.Second, "and until then it ran")
@@ -73,7 +76,7 @@ func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)
 		s.sleep(2 * time.Second)
-		s.times.NoGate, s.marking = true, false
+		s.times.NoGate, s.marking = true, false // the manager reports no gate, and no entry is acknowledged
 		s.sleep(3 * time.Second)
 		sent := s.sent
 		require.Less(r, sent, 50)

@@ -51,7 +51,7 @@ func (w *Worker) leave(now core.Instant) {
 	}
 }
 
-// answersWaitedFor is for how many heartbeat intervals a leaving worker waits for a reply of its manager.
+// answersWaitedFor is the number of heartbeat intervals for which a leaving worker waits for a reply from its manager.
 const answersWaitedFor = 2
 
 // untilManagerGivenUp returns how long an idle, leaving worker still waits for its manager. Until the manager knows of
@@ -68,7 +68,8 @@ func (w *Worker) untilManagerGivenUp(now core.Instant) time.Duration {
 	return max(answered.Add(answersWaitedFor*w.config.Heartbeat).Sub(now), 0)
 }
 
-// decline returns the reply of a worker that is leaving to a run request: nothing was done, everything remains.
+// decline returns the reply that a leaving worker gives to a run request: the attempt has sent nothing, and a successor
+// may run its whole plan.
 func (w *Worker) decline(stream stats.Stream) protocol.Running {
 	w.counters.runsDeclined.Add(1)
 	how := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}

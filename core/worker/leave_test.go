@@ -10,10 +10,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// A manager that does not know of the shutdown yet allocates cores of the worker. The job would wait for a process that
-// has ended.
+// A manager that does not know of the shutdown yet may allocate cores of the worker. If the worker ended at once, the
+// job would wait for a process that has ended.
 func TestAnIdleWorkerEndsOnceItsManagerNeedsNothingMore(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
+		// s.times is the manager's response to each heartbeat, and s.beat is the worker's latest heartbeat.
 		s.times.Assigned = check.Draw(r, "a job was just allocated", true, false)
 		s.worker.Stop()
 		s.sleep(300 * time.Millisecond)
@@ -34,7 +35,7 @@ func TestAnIdleWorkerEndsOnceItsManagerNeedsNothingMore(t *testing.T) {
 
 func TestAnIdleWorkerDoesNotWaitForASilentManager(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
-		s.deaf = true
+		s.deaf = true // heartbeats get no response
 		s.worker.Stop()
 		s.sleep(time.Second)
 		require.NotEmpty(r, s.worker.Tasks())

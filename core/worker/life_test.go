@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// The tests of this file run a real worker against a scripted manager. The fields of stage control the manager's
+// responses and record what the worker does. Here s.deaf leaves heartbeats without a response.
 func TestAWorkerThatNobodyAnswersStopsByItself(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
@@ -56,8 +58,8 @@ func TestACompletedAttemptReportsAllItsRequests(t *testing.T) {
 	})
 }
 
-// A run request that was delayed for too long is refused.
-// Its manager may have given the worker up since, and another worker may be running the attempt.
+// A run request that was delayed for too long is refused. Its manager may have given the worker up since, and another
+// worker may be running the attempt.
 func TestAnOrderThatWasHeldUpForTooLongIsNotFollowed(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		old := s.request(time.Minute)
@@ -68,12 +70,13 @@ func TestAnOrderThatWasHeldUpForTooLongIsNotFollowed(t *testing.T) {
 		s.sleep(4 * time.Second)
 		require.ErrorIs(r, s.call(protocol.MethodRun, old), rpc.Busy)
 		require.Equal(r, 1, s.accepted)
-		s.start(time.Minute) // repeated with a newer stamp
+		s.start(time.Minute) // the request is repeated with a newer timestamp
 		require.Equal(r, 2, s.accepted)
 	})
 }
 
-// A call in progress when its attempt is forgotten ends with it.
+// When the worker forgets an attempt after its retention, it also cancels the pending call that reports the attempt's
+// end.
 func TestNothingIsReportedOfAnAttemptThatIsForgotten(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playWith(r, func(c *Config) { c.Retention = 3 * time.Second }, func(s *stage) {
@@ -114,6 +117,7 @@ func TestStaleRequestsAreRefused(t *testing.T) {
 	})
 }
 
+// The gate has closed the attempt's stream, so it accepts no more entries.
 func TestAClosedAttemptStopsAndSaysWhatItCounted(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
@@ -190,8 +194,9 @@ func TestUnfinishedLoadIsHandedOverOnlyOnceAllEntriesAreDurable(t *testing.T) {
 	})
 }
 
-// A worker that gets responses again after dead + grace must not continue its load, even if its engine slept the whole
-// time and did not notice the expired lease.
+// After Config.Dead plus the grace period without a response, the manager may have given the attempt to another worker.
+// A worker that then gets responses again must not continue its load, even if its engine slept the whole time and did
+// not notice the expired lease.
 func TestLoadNeverResumesAfterAWorkerWasCutOff(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		slow := s.request(10 * time.Minute)
@@ -239,7 +244,7 @@ func TestASuccessorRunsOnlyTheRestOfThePlan(t *testing.T) {
 	})
 }
 
-func TestAnExtendedDeadlineHolds(t *testing.T) {
+func TestAnAttemptRunsUntilItsExtendedDeadline(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		short := s.request(8 * time.Second)
 		short.Deadline = 4 * time.Second
@@ -256,7 +261,7 @@ func TestAnExtendedDeadlineHolds(t *testing.T) {
 	})
 }
 
-// A manager that takes a job over knows of an extension that its predecessor never delivered.
+// A manager that takes a job over may know of a deadline extension that its predecessor never delivered.
 func TestARepeatedRunRequestExtendsTheDeadline(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		request := s.request(8 * time.Second)
@@ -281,6 +286,7 @@ func TestAWorkerThatRegistersAgainSaysWhatItRuns(t *testing.T) {
 	})
 }
 
+// A worker is displaced when a later process registers with its name.
 func TestADisplacedWorkerStopsAndSaysWhatItCounted(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)
@@ -295,7 +301,7 @@ func TestADisplacedWorkerStopsAndSaysWhatItCounted(t *testing.T) {
 	})
 }
 
-func TestAWorkerWithNoTimeToStopStopsAtOnce(t *testing.T) {
+func TestAWorkerStopsAtOnceIfStopWithinIsZero(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.at.config.StopWithin = 0
 		s.start(time.Minute)

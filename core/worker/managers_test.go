@@ -28,12 +28,13 @@ func TestAWorkerDoesNotReturnToAnEarlierLeader(t *testing.T) {
 	}
 }
 
-// standby is a second manager. It responds with its reply, or not at all while that is nil.
+// standby is a fake second manager. It responds with its reply, or not at all while that is nil.
 type standby struct {
 	reply         *protocol.ManagerReply
 	registrations int
 }
 
+// addStandby starts a standby at p:2. The stage, this package's test fixture, plays the first manager at p:1.
 func (s *stage) addStandby() *standby {
 	other := &standby{}
 	endpoint, err := s.env.Listen("tcp", "p:2")
@@ -61,7 +62,7 @@ func TestAWorkerTurnsToTheStandbyAfterTwoHeartbeatsWithoutAResponse(t *testing.T
 		other := s.addStandby()
 		other.reply = &protocol.ManagerReply{Term: 2}
 		s.sleep(500 * time.Millisecond)
-		s.deaf = true
+		s.deaf = true // heartbeats get no response
 		s.sleep(2 * time.Second)
 		require.Zero(r, other.registrations)
 		s.sleep(2 * time.Second)
@@ -74,6 +75,7 @@ func TestAManagerOfAnEarlierTermRenewsNoLease(t *testing.T) {
 	playExact(t, withStandby, func(r *check.Run, s *stage) {
 		other := s.addStandby()
 		s.times.Term = 5
+		// Both managers now reply with a term below the 5 that the worker has seen.
 		s.sleep(1500 * time.Millisecond)
 		s.times.Term, other.reply = 4, &protocol.ManagerReply{Term: 3}
 		renewed := s.lastReport
@@ -89,7 +91,7 @@ func TestAManagerOfAnEarlierTermRenewsNoLease(t *testing.T) {
 func TestAWorkerRegistersAtOnceWhenItsManagerDoesNotKnowIt(t *testing.T) {
 	playExact(t, nil, func(r *check.Run, s *stage) {
 		s.sleep(500 * time.Millisecond)
-		s.unknown = true
+		s.unknown = true // the manager forgets the worker until the worker registers again
 		s.sleep(600 * time.Millisecond)
 		require.False(r, s.unknown)
 	})
@@ -116,7 +118,7 @@ func TestARareBranchRegistersInsteadOfEachHeartbeat(t *testing.T) {
 	}, "worker/registers-again")
 }
 
-func TestAWorkerWhoseOwnTaskIsBusyTriesToRegisterAgain(t *testing.T) {
+func TestAWorkerRetriesARegistrationThatItsBusyTaskHasDelayed(t *testing.T) {
 	playExact(t, nil, func(r *check.Run, s *stage) {
 		s.unknown = true
 		s.at.commands.Do(func() { _ = s.at.env.Sleep(s.at.ctx, 5*time.Second) })
@@ -129,6 +131,7 @@ func TestAWorkerWhoseOwnTaskIsBusyTriesToRegisterAgain(t *testing.T) {
 
 // When a lease ends, the attempt's error says whether the manager lacked a gate, or no manager responded.
 func TestLoadThatStopsNamesTheGateIfAManagerHadNone(t *testing.T) {
+	// Each expected error is mapped to whether the gate comes back before the manager stops responding.
 	for want, returns := range map[string]bool{"no gate responded": false, "no manager responded for too long": true} {
 		playExact(t, withStandby, func(r *check.Run, s *stage) {
 			s.addStandby()

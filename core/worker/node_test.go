@@ -24,17 +24,18 @@ import (
 // few is enough seeds here: these tests cover only the worker's tasks, and package scenarios covers the protocol.
 var few = simtest.Options{Seeds: 20}
 
-// stage is a worker and a peer whose script plays its manager. It also observes the engine.
+// stage is a simulated worker, and a peer node on which the test's script plays the worker's manager. It also observes
+// the worker's load engine.
 type stage struct {
 	run    *check.Run
 	worker *sim.Node
 	peer   *sim.Node
-	at     *Worker
+	at     *Worker // the Worker that the worker node runs
 	env    core.Env
-	node   *rpc.Node
-	leave  func() error // closes the manager's endpoint
-	from   core.Address // the worker, once it has registered
-	seen   roletest.Recorder
+	node   *rpc.Node         // the manager's RPC node
+	leave  func() error      // closes the manager's endpoint
+	from   core.Address      // the worker, once it has registered
+	seen   roletest.Recorder // records how the worker uses its Env
 
 	incarnation   uint64
 	deaf          bool // heartbeats get no response
@@ -43,24 +44,24 @@ type stage struct {
 	registrations int
 	refusal       error         // the error with which registrations are refused
 	slow          time.Duration // how long a registration takes
-	beats         int
+	beats         int           // the number of heartbeats received
 	level         backpressure.Level
-	times         protocol.ManagerReply // Heartbeat, Silence and NoGate of every response
-	unknown       bool                  // the manager does not know the worker
-	conflict      bool                  // another process has its name
-	mute          bool                  // reports of an attempt's end get no response
-	hello         protocol.WorkerHello
-	beat          protocol.WorkerHeartbeat
+	times         protocol.ManagerReply    // the timing settings (Heartbeat, Silence) and NoGate in every response
+	unknown       bool                     // the manager does not know the worker
+	conflict      bool                     // another process has the worker's name
+	mute          bool                     // reports of an attempt's end get no response
+	hello         protocol.WorkerHello     // the latest registration
+	beat          protocol.WorkerHeartbeat // the latest heartbeat
 	ended         []protocol.Ended
-	result        error // what Run has returned
-	marking       bool  // entries are marked durable
+	result        error // what Worker.Run has returned
+	marking       bool  // the manager acknowledges the entries as durable
 
 	lastReport core.Instant // on the worker's clock, when its last acknowledged heartbeat was sent
 	released   core.Instant // on the same clock, when its last request was released
-	sent       int
-	accepted   int
+	sent       int          // requests that the engine has released
+	accepted   int          // loads that the worker has accepted
 	ends       []fact.LoadEnded
-	dropped    uint64
+	dropped    uint64 // entries that the worker has dropped
 	refused    []protocol.Refused
 	entries    []stats.Entry
 	reports    []protocol.Report
@@ -73,6 +74,7 @@ func (s *stage) Executed(stats.Stream, load.Sample)               {}
 // play runs a script against a registered worker.
 func play(r *check.Run, script func(s *stage)) { playWith(r, func(*Config) {}, script) }
 
+// playWith is like play, but lets change modify the worker's configuration first.
 func playWith(r *check.Run, change func(*Config), script func(s *stage)) {
 	(&stage{}).play(r, sim.Config{}, change, script)
 }
@@ -126,6 +128,7 @@ func (s *stage) observe(o sim.Observation) {
 	}
 }
 
+// handle registers the handlers of the scripted manager.
 func (s *stage) handle() {
 	taken := func(r rpc.Responder) { r.Reply(&protocol.Taken{}) }
 	rpc.HandleInline(s.node, protocol.MethodWorkerRegister,

@@ -24,7 +24,8 @@ import (
 // exact is a World in which no task is delayed, so that a script can expect exact times and numbers.
 var exact = sim.Config{Stalls: sim.Quiet()}
 
-// playExact plays a script once in a World without delays. The worker takes the given rare branches.
+// playExact runs a script once in a World without delays. The script acts as the manager of one worker, through a
+// stage. change may adjust the worker's configuration, and the worker takes the given rare branches.
 func playExact(t *testing.T, change func(*Config), script func(r *check.Run, s *stage), rare ...string) {
 	t.Helper()
 	if change == nil {
@@ -36,7 +37,7 @@ func playExact(t *testing.T, change func(*Config), script func(r *check.Run, s *
 	})
 }
 
-// engineFunc is an engine that a test writes.
+// engineFunc adapts a function to the interface of a load engine.
 type engineFunc func(ctx context.Context, env core.Env, a load.Assignment, to load.Recorder) error
 
 func (f engineFunc) Run(ctx context.Context, env core.Env, a load.Assignment, to load.Recorder) error {
@@ -56,10 +57,10 @@ const testStreamText = "stream=j/dc/wf/0#1"
 // incidents are things that go wrong, with all that the log and the counters show of them.
 var incidents = []struct {
 	name   string
-	change func(*Config)
-	happen func(s *stage)
-	counts counts
-	logged []string
+	change func(*Config)  // adjusts the worker's configuration; may be nil
+	happen func(s *stage) // causes the incident
+	counts counts         // the expected counters that are not 0
+	logged []string       // the expected log lines
 }{
 	{"nothing", nil, func(s *stage) { s.start(time.Second) }, counts{}, nil},
 	{"a run request is refused", nil, func(s *stage) {

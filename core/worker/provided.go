@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// provided holds the values from the replies to an attempt's requests. An engine may add from any goroutine.
+// provided holds the values that an attempt has extracted from responses, for later workflows. An engine may add values
+// from any goroutine.
 type provided struct {
 	mu     sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	values []load.Value

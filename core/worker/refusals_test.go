@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// taken describes what a worker runs, and what it will refuse because of that.
+// taken describes the state that a request can change: the worker's attempts with their deadlines, its leases, and the
+// attempts that have ended, which it refuses to start again.
 func (w *Worker) taken() string {
 	text := strings.Builder{}
 	for _, a := range w.attempts {
@@ -29,6 +30,7 @@ func (w *Worker) taken() string {
 
 // A refused request has no effect. Both its sender and the manager that replaced the sender rely on that.
 func TestARefusedRequestChangesNothing(t *testing.T) {
+	// another returns a valid request to run a shard that is not running yet, after change has modified it.
 	another := func(s *stage, change func(run *protocol.Run)) *protocol.Run {
 		run := s.request(time.Minute)
 		run.Stream.Shard = 7
@@ -36,10 +38,10 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 		return run
 	}
 	for _, refusal := range []struct {
-		why    string
+		why    string // the name of the case; "stale" means that the request has an outdated fencing token
 		method string
 		code   rpc.Code
-		of     func(s *stage) wire.Message
+		of     func(s *stage) wire.Message // builds the request
 	}{
 		{"an engine that it lacks", protocol.MethodRun, rpc.Invalid, func(s *stage) wire.Message {
 			return another(s, func(run *protocol.Run) { run.Engine = "none" })

@@ -31,7 +31,7 @@ const (
 	maxFailures = stats.MaxFailureBytes + 4<<10 // bytes of the failures in one entry
 )
 
-// cut makes entries of the windows that have ended.
+// cut closes the windows that have ended, and turns their statistics into entries.
 func (w *Worker) cut(now core.Instant) {
 	for _, a := range w.attempts {
 		now := a.planClock.at(now)
@@ -42,7 +42,7 @@ func (w *Worker) cut(now core.Instant) {
 	}
 }
 
-// flush also makes entries of the windows that have not ended.
+// flush is like cut, but also makes entries of the windows that have not ended.
 func (w *Worker) flush() {
 	for _, a := range w.attempts {
 		if !a.hasEnded() {
@@ -159,8 +159,8 @@ func (w *Worker) logLevel(a *attempt) {
 }
 
 // periodicDue reports whether entries of running attempts may be sent now: for every window at NONE, every second
-// one at THROTTLE, every fourth at BATCH, never at REJECT. If they did not fit into one report, the next one
-// follows at once: otherwise the last attempts would never be reported.
+// window at THROTTLE, every fourth at BATCH, never at REJECT. If the entries did not fit into one report, the next
+// report follows at once: otherwise the last attempts would never be reported.
 func (w *Worker) periodicDue(now core.Instant) bool {
 	var every time.Duration
 	switch w.level {
@@ -180,7 +180,7 @@ func (w *Worker) periodicDue(now core.Instant) bool {
 	for _, a := range w.attempts {
 		size = min(size, a.windows.Size)
 	}
-	// Half a window less, because the task wakes only approximately at the end of a window.
+	// Subtract half a window, because the task wakes only approximately at the end of a window.
 	return now.Sub(w.flushed) >= every*size-size/2
 }
 
@@ -217,7 +217,8 @@ func (w *Worker) reportSent(out outgoing, err error) {
 	w.nextReport = w.env.Now().Add(w.retries.Wait(w.env.Rand(), w.failedReports))
 }
 
-// expire forgets attempts that are complete, and those whose entries were not taken within the retention.
+// expire forgets attempts that are complete, and ended attempts whose entries were not acknowledged within
+// Config.Retention.
 func (w *Worker) expire(now core.Instant) {
 	w.tombstones.expire(now)
 	w.attempts = slices.DeleteFunc(w.attempts, func(a *attempt) bool {

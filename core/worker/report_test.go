@@ -28,7 +28,7 @@ func TestFailedReportsAreRetriedWithBackoff(t *testing.T) {
 	})
 }
 
-// Resending everything would keep a busy manager busy.
+// A busy manager refuses heartbeats. If the worker then sent all its entries again, it would keep the manager busy.
 func TestABusyManagerIsNotSentAllAgain(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playWith(r, func(c *Config) { c.Heartbeat = 100 * time.Millisecond }, func(s *stage) {

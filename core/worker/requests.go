@@ -72,7 +72,7 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 }
 
 // leaseFor grants the lease of an attempt, unless the manager may have declared this worker dead since it sent the run
-// request. That is possible if no manager has responded for run.Silence, or if the request is older than run.Silence.
+// request. That is possible if no manager has responded for run.Silence, or if the request was sent over run.Silence ago.
 // Its age counts from the newest heartbeat that the manager had received when it sent the request.
 func (w *Worker) leaseFor(run *protocol.Run) (*lease, error) {
 	now, silence := w.env.Now(), run.Silence
@@ -107,8 +107,8 @@ func (w *Worker) handleStop(_ core.Address, in *protocol.Stop, r rpc.Responder) 
 	})
 }
 
-// handleStops stores the job cancellations ("orders") that a manager sends when it refuses this worker. If the command
-// queue is full, they are dropped; the manager sends them again.
+// handleStops stores the job cancellations ("orders") that a manager sends when it refuses this worker, and queues a
+// command that obeys them. If the command queue is full, that command is dropped; the manager sends the orders again.
 func (w *Worker) handleStops(_ core.Address, in *stops.List, _ rpc.Responder) {
 	kept := w.stops.Load()
 	all, _ := kept.With(in.Orders...)

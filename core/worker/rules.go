@@ -24,12 +24,12 @@ type rules struct {
 	refused  []*lease   // leases not renewed for lack of a gate, since the last acknowledged heartbeat
 }
 
-// watched is an attempt, with its claims: what the messages that were really sent and received have shown about it.
+// watched is an attempt with its claims, the facts about it that follow from the messages really sent and received.
 type watched struct {
 	*attempt
 	claims   *duty.Claims
 	activity int          // activity count of the claims and the outbox at the last sleep
-	quietAt  core.Instant // the first sleep after the latest activity
+	quietAt  core.Instant // the time of the worker's first sleep after the latest activity
 }
 
 func newRules(w *Worker) *rules {
@@ -72,6 +72,7 @@ func (r *rules) beliefs() {
 	}
 }
 
+// check asserts the invariants of the attempts and leases. It runs whenever the worker is about to sleep.
 func (r *rules) check() {
 	w, engines := r.w, 0
 	withoutGate := core.Instant(r.calls.Leader.Value(duty.WithoutGate))
@@ -158,7 +159,7 @@ func (r *rules) sendsEntries(a *watched) bool {
 	return w.sending || r.WakesBy(max(due, w.nextReport))
 }
 
-// isOld reports whether the worker may give up an attempt.
+// isOld reports whether an attempt has ended so long ago that the worker may forget it, even if it is not reported.
 func (r *rules) isOld(a *attempt) bool {
 	return a.hasEnded() && r.w.env.Now().Sub(a.endedAt) > r.w.config.Retention
 }
@@ -201,6 +202,7 @@ func (r *rules) closed(a *attempt) {
 	})
 }
 
+// calling checks a call that the worker is about to make.
 func (r *rules) calling(c duty.Call) {
 	switch in := c.Request.(type) {
 	case *protocol.Ended:
@@ -221,6 +223,8 @@ func (r *rules) calling(c duty.Call) {
 	}
 }
 
+// tellsEnd checks a message that reports the end of an attempt. remainder says that the message leaves the rest of the
+// attempt's plan to a successor.
 func (r *rules) tellsEnd(stream stats.Stream, remainder bool) {
 	if a := r.w.find(stream); a != nil {
 		if !a.hasEnded() {
@@ -233,6 +237,7 @@ func (r *rules) tellsEnd(stream stats.Stream, remainder bool) {
 	}
 }
 
+// returned updates r.refused when a heartbeat or a registration has returned.
 func (r *rules) returned(c duty.Call) {
 	switch _, is := c.Reply.(*protocol.ManagerReply); {
 	case is && errors.Is(c.Err, registration.NoGate):

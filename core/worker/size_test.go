@@ -12,14 +12,15 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// If entries could exceed maxEntry, the network might refuse a report of them every time.
+// The largest possible entry must fit the byte limits maxEntry, maxSteps and maxFailures, by which a worker fills its
+// reports. Otherwise a report could be too large for the network, which would refuse it every time.
 func TestNoEntryIsLargerThanReportsAllowFor(t *testing.T) {
 	entry := stats.Entry{Stream: streamOf(strings.Repeat("j", 64), 1)}
 	var sketch stats.Sketch
 	for d := time.Duration(1); d > 0 && d < 1<<62; d += d/100 + 1 {
 		sketch.Add(d)
 	}
-	for range 34 { // to more than 17 billion requests a bin
+	for range 34 { // doubles the counts, to more than 17 billion requests in each bin
 		same := sketch
 		require.True(t, sketch.Merge(&same))
 	}

@@ -15,6 +15,7 @@ func TestAWorkerObeysOnlyCancellationsThatApplyToItsJob(t *testing.T) {
 		run := s.request(time.Minute)
 		run.Owner = &stops.Owner{Client: "ann"}
 		s.callRun(run)
+		// Only the cancellation by ann, who owns the job, ends the load.
 		for ends, client := range []string{"bob", "ann"} {
 			orders := &stops.List{Orders: []stops.Order{{Job: "j", By: stops.Owner{Client: client}}}}
 			_ = s.call(stops.WorkerMethod, orders) // it is one way, and gets no response

@@ -17,15 +17,15 @@ type planClock struct {
 	lost atomic.Int64 // time.Duration: how long the machine was suspended
 
 	// The fields below are owned by the streams task.
-	lead         time.Duration // the part of lost that no manager's clock (jobclock.Pulse) has confirmed
+	lead         time.Duration // the part of lost that compareClocks has added, and that catchUp must not add again
 	wallStep     time.Duration // the last jump of the wall clock since the attempt began
-	comparedWith uint64        // the manager whose time of the job was last compared with this clock
+	comparedWith uint64        // the last manager whose job time compareClocks has compared with this clock
 }
 
 // Now implements core.Env.
 func (c *planClock) Now() core.Instant { return c.at(c.Env.Now()) }
 
-// at converts an instant of the node's monotonic clock.
+// at converts an instant of the node's monotonic clock to this clock.
 func (c *planClock) at(now core.Instant) core.Instant { return now + core.Instant(c.lost.Load()) }
 
 // catchUp moves the clocks of attempts forward by lost, the time for which this machine was suspended. sent is the time

@@ -22,7 +22,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// numbers returns the numbers of the entries that have arrived, and forgets these.
+// numbers returns the numbers of the entries that have arrived, and forgets these entries.
+//
+// In these tests, playExact runs a script that acts as the manager of one simulated worker, without delays. The script
+// controls the manager through a stage: s.at is the Worker, s.marking makes the manager acknowledge entries, and s.deaf
+// makes it ignore heartbeats.
 func (s *stage) numbers() (numbers []uint64) {
 	for _, e := range s.entries {
 		numbers = append(numbers, e.N)
@@ -223,7 +227,8 @@ func TestAnIdleWorkerThatLeavesKeepsItsHeartbeatInterval(t *testing.T) {
 	})
 }
 
-func TestADisplacedWorkerSaysWhatAnEndedAttemptCounted(t *testing.T) {
+// A worker is displaced if another process has registered under its name.
+func TestADisplacedWorkerReportsTheCountsOfAnEndedAttempt(t *testing.T) {
 	playExact(t, nil, func(r *check.Run, s *stage) {
 		s.marking, s.mute = false, true
 		s.start(time.Second)
@@ -237,7 +242,7 @@ func TestADisplacedWorkerSaysWhatAnEndedAttemptCounted(t *testing.T) {
 	})
 }
 
-func TestAnAttemptLeavesNothingButATombstoneAndThatExpires(t *testing.T) {
+func TestAnEndedAttemptLeavesOnlyATombstoneThatExpires(t *testing.T) {
 	var engineContext context.Context
 	engine := func(ctx context.Context, _ core.Env, _ load.Assignment, _ load.Recorder) error {
 		engineContext = ctx
@@ -258,7 +263,7 @@ func TestAnAttemptLeavesNothingButATombstoneAndThatExpires(t *testing.T) {
 	})
 }
 
-func TestEntriesShowWhatIsInFlightAndWhichChangesAreFollowed(t *testing.T) {
+func TestEntriesShowRequestsInFlightAndAppliedPlanChanges(t *testing.T) {
 	engine := func(ctx context.Context, env core.Env, a load.Assignment, to load.Recorder) error {
 		to.Released(3)
 		_ = env.Sleep(ctx, time.Second)

@@ -9,10 +9,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// tombstones remember what must not start again, and how it ended. A run request may arrive after the end of its job,
-// arrive twice, or come from a new manager that asks how the attempt ended. Tombstones outlive the attempt by more than
-// a manager's restart or a delayed message takes, because nothing else distinguishes a late request from a new request.
-// The streams task owns them.
+// tombstones remember the attempts and jobs that must not start again, and how they ended. A run request may arrive
+// after the end of its job, arrive twice, or come from a new manager that asks how the attempt ended. Tombstones
+// outlive the attempt by more than a manager's restart or a delayed message takes, because nothing else distinguishes a
+// late request from a new request. The worker's task "streams" owns them.
 type tombstones struct {
 	keep time.Duration
 	list []tombstone
@@ -21,7 +21,7 @@ type tombstones struct {
 // tombstone records the end of a stream or, if it has no datacenter, of a whole job.
 type tombstone struct {
 	stream stats.Stream
-	how    protocol.Running
+	how    protocol.Running // the response to a later run request, which says how the attempt ended
 	since  core.Instant
 }
 
@@ -59,7 +59,7 @@ func (t *tombstones) jobHasEnded(job string) bool {
 	return ended
 }
 
-// expire removes tombstones that are older than keep.
+// expire removes the tombstones whose age exceeds keep.
 func (t *tombstones) expire(now core.Instant) {
 	old := 0
 	for old < len(t.list) && now.Sub(t.list[old].since) > t.keep {

@@ -17,11 +17,12 @@ const minUserStall = time.Second
 // users is the progress of the virtual users of an attempt with a closed plan. The gate needs it to notice users who do
 // not run, and to have a successor continue.
 type users struct {
-	through      core.Instant // an instant of planClock; earlier stalls are in the fields below, or in the warm-up
-	stalled      uint64       // user-milliseconds
+	through      core.Instant // stalls before this instant are counted below, or were in the warm-up
+	stalled      uint64       // the time for which users have stood still, summed over the users, in milliseconds
 	longestStall time.Duration
 
-	// started is nil unless the users have a number of iterations. The engine owns it until it has returned.
+	// started counts the iterations that each user has started. It is nil unless the plan has a fixed number of
+	// iterations. The engine owns it until it has returned.
 	started progress.Users
 }
 
@@ -34,7 +35,8 @@ func (a *attempt) watchUsers(assignment *load.Assignment) {
 	}
 }
 
-// followed returns how the attempt has followed its plan until now, an instant of planClock.
+// followed returns how far the attempt has followed its plan, and for how long its users have stalled. now is an
+// instant of planClock, the engine's clock.
 func (a *attempt) followed(now core.Instant) stats.Followed {
 	f, u := a.changes.following(), &a.users
 	if !a.run.Plan.Uncounted() {

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// withUsers returns a request to run three users, who pause for a second.
+// withUsers returns a request to run three virtual users for d. Each pauses for a second between its iterations.
 func (s *stage) withUsers(d time.Duration) *protocol.Run {
 	request := s.request(d)
 	request.Plan = load.WithUsers(load.Stage{From: 3, To: 3, For: d})
@@ -36,6 +36,8 @@ func TestAWorkerReportsThatItStoodStill(t *testing.T) {
 	})
 }
 
+// Three users arrive from another worker with 100, 99 and 7 of their 100 iterations done. They continue from there, and
+// the worker's last entry reports their progress for a successor.
 func TestUsersContinueTheirIterationsAndHandThemOver(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		request := s.withUsers(time.Hour)

@@ -12,14 +12,15 @@ import (
 // inFlight estimates how long an attempt's requests in flight have waited. It uses only the counts of each window, so
 // it adds no cost per request. It assumes that the oldest requests end first, which makes its times lower bounds.
 type inFlight struct {
-	steps    []stepInFlight // the step without a name stands for all requests
+	steps    []stepInFlight // the requests of each step; the entry with the empty name has all requests
 	position uint64         // position in the plan at the last update
 	at       core.Instant   // time of the last update
 	caughtUp core.Instant   // when the requests that a stall in the warm-up has delayed have been sent
 	warmedUp bool           // the last update was after the warm-up
 }
 
-// A time of minStall between two updates is taken for a stall, after which the engine needs catchUpTime.
+// More than minStall between two updates is taken for a stall of the worker. The engine then needs catchUpTime to send
+// the delayed requests.
 const minStall, catchUpTime = 1500 * time.Millisecond, 100 * time.Millisecond
 
 // stepInFlight has the requests in flight of one step.

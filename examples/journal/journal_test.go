@@ -20,7 +20,7 @@ type writer struct {
 	run     *check.Run
 	records []string // the records that the last process found, then the records that it appended
 	safe    int      // how many of them must be found
-	opened  int
+	opened  int      // how often the journal was opened
 }
 
 // write appends records until something fails. Some are long, so that a crash can keep a part of them.

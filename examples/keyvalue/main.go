@@ -37,7 +37,7 @@ func main() {
 // server is one of the machines.
 type server struct {
 	values *store
-	all    []string
+	all    []string // the URLs of all servers, including this one
 }
 
 // maxValue is the size of the largest value in bytes.

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// answerTime is how long a majority may take.
+// answerTime is how long a request waits for a majority of the servers to respond.
 const answerTime = 2 * time.Second
 
 // read returns the latest value that a majority has.

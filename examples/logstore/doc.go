@@ -4,9 +4,9 @@
 //	Bug      a mistake that real stores have had, which can be reintroduced
 //
 // A record is appended to the log and synced. When the log has become long, all records go to a new snapshot, which
-// replaces the old one, and the log begins again. Open reads the snapshot and what the log has.
+// replaces the old one, and the log begins again. Open reads the snapshot and then the log.
 //
-// The tests have the check of package sim/cluster run the command cmd/logstore, which is all that a store needs for it:
+// The tests run the command cmd/logstore under cluster.Store, a check that cuts the power and looks for lost records:
 //
 //	windtunnel test ./examples/logstore
 //

@@ -45,8 +45,8 @@ func Open(folder string, bug Bug) (*Store, error) {
 	if err := s.syncFolder(); err != nil || bug == TornTail {
 		return s, err
 	}
-	// The last record may be incomplete, and an earlier process may have been unable to sync others. So all that can be
-	// read is written again.
+	// The last record may be incomplete, and an earlier process may have failed to sync other records. So all readable
+	// records are written again.
 	return s, s.compact()
 }
 
@@ -135,7 +135,7 @@ func (s *Store) syncFolder() error {
 	return folder.Sync()
 }
 
-// A record is the length of its data, a checksum of the rest, its number and its data.
+// head is the size of a record's header: the data's length, a checksum of the rest, and the record's number.
 const head = 4 + 4 + 8
 
 func encode(number uint64, data []byte) []byte {

@@ -26,7 +26,7 @@ func TestRecordsAreThereWhenTheStoreIsOpenedAgain(t *testing.T) {
 	}
 }
 
-// `windtunnel test` runs these.
+// Run the following tests with `windtunnel test`.
 
 func TestPowerCuts(t *testing.T) { cluster.Store(t, "./cmd/logstore") }
 
@@ -38,7 +38,7 @@ func TestPowerCutsWithARenameWithoutSync(t *testing.T) {
 	cluster.Store(t, "./cmd/logstore", "-bug="+string(logstore.RenameWithoutSync))
 }
 
-// The method Store simulates a disk that behaves like ext4 in every run.
+// Unlike the function cluster.Store, the method Store simulates a disk that behaves like ext4 in every run.
 func TestPowerCutsWithAnIgnoredSyncError(t *testing.T) {
 	cluster.New(t).Store("./cmd/logstore", "-bug="+string(logstore.IgnoredSyncError))
 }

@@ -20,7 +20,7 @@ func TestFixedLostUpdate(t *testing.T) { depositUnderFaults(t, "") }
 func TestBugLateFlush(t *testing.T)   { depositAndCutPower(t, "2") }
 func TestFixedLateFlush(t *testing.T) { depositAndCutPower(t, "1") }
 
-// The ready-made checks of package cluster need only requests, and no assertion.
+// The TestReady tests use the ready-made checks of package cluster, which need only requests, and no assertion.
 func TestReadyLostUpdate(t *testing.T)        { depositsInOrder(t, "lost-update") }
 func TestFixedReadyLostUpdate(t *testing.T)   { depositsInOrder(t, "") }
 func TestReadyDoubleCharge(t *testing.T)      { chargeOnce(t, "double-charge") }
@@ -90,10 +90,10 @@ func bankWith(bug string) func(*cluster.Cluster) *cluster.MySQL {
 	return func(c *cluster.Cluster) *cluster.MySQL { return startBank(c, bug) }
 }
 
-func depositsInOrder(t *testing.T, bug string) {
+func depositsInOrder(t *testing.T, bug string) { // Concurrent deposits must be serializable.
 	cluster.SerialEquivalenceMySQL(t, bankWith(bug), post("deposit?account=ann"), post("deposit?account=ann"))
 }
 
-func chargeOnce(t *testing.T, bug string) {
+func chargeOnce(t *testing.T, bug string) { // A charge that is retried must take effect once.
 	cluster.RetrySafetyMySQL(t, bankWith(bug), post("charge?order=order1"), post("charge?order=order2"))
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// With non_idempotent, nginx sends a POST to the next server when the first one does not respond, which may have
-// charged the customer already. Both attempts have one request ID, so a unique constraint on that makes it safe.
+// With non_idempotent, nginx retries a POST at the next server if the first one does not respond, although it may have
+// charged the customer. Both attempts have the same request ID, so a unique constraint on the ID makes the retry safe.
 func TestBugRetriedPost(t *testing.T)   { chargeThroughNginx(t, "") }
 func TestFixedRetriedPost(t *testing.T) { chargeThroughNginx(t, "UNIQUE") }
 

@@ -14,7 +14,7 @@ import (
 
 var notesTable = cluster.SQL("CREATE TABLE notes (id int)")
 
-// notes is a client of one PostgreSQL, which waits for a second at most.
+// notes is a client of one PostgreSQL server. Each of its calls times out after a second.
 type notes struct{ pool *pgxpool.Pool }
 
 func connect(t *testing.T, db *cluster.Postgres) notes {
@@ -42,7 +42,7 @@ func (n notes) has(id int) (found bool, err error) {
 }
 
 // write calls add with the numbers from 0, with a pause between them, until a call fails. It returns the numbers that
-// were confirmed. The first call must succeed: faults begin only after it.
+// were confirmed. The first call must succeed: disturb starts the faults only after it.
 func write(t *testing.T, count int, pause time.Duration, disturb func(), add func(id int) error) (confirmed []string) {
 	t.Helper()
 	if err := add(0); err != nil {

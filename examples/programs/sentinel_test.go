@@ -14,8 +14,8 @@ import (
 // A primary that is cut off from its replica and the Sentinels keeps confirming writes. The failover drops them.
 func TestBugSentinel(t *testing.T) { writeDuringFailover(t, addNote) }
 
-// WAIT makes a write count only when the replica has it. That is enough for one replica and no restarts. With several,
-// Sentinel may promote one that lacks the write.
+// WAIT makes a write count only when the replica has it. That is enough for one replica and no restarts. With several
+// replicas, Sentinel may promote a replica that lacks the write.
 func TestFixedSentinel(t *testing.T) { writeDuringFailover(t, addReplicatedNote) }
 
 func addNote(ctx context.Context, client *redis.Client, id int) error {

@@ -9,7 +9,7 @@ import (
 
 var synchronous = cluster.Setting("synchronous_standby_names", "db2")
 
-// A standby lags, so a user may not see what they have just written. With remote_apply, a commit waits until they can.
+// A standby lags, so a user may not see their own write. With remote_apply, a commit waits until the standby shows it.
 func TestBugStaleRead(t *testing.T) { readYourWrites(t, notesTable) }
 func TestFixedStaleRead(t *testing.T) {
 	readYourWrites(t, notesTable, synchronous, cluster.Setting("synchronous_commit", "remote_apply"))
@@ -35,7 +35,7 @@ func readYourWrites(t *testing.T, options ...cluster.PostgresOption) {
 	})
 }
 
-// A failover loses the commits that the standby has not received. A synchronous commit waits until it has.
+// A failover loses the commits that the standby has not received. A synchronous commit waits until it is received.
 func TestBugPromotion(t *testing.T)   { failOver(t, notesTable) }
 func TestFixedPromotion(t *testing.T) { failOver(t, notesTable, synchronous) }
 

@@ -27,7 +27,7 @@ import (
 
 const (
 	raftPort = ":7000"
-	timeout  = 2 * time.Second // of a call between servers
+	timeout  = 2 * time.Second // for a call between servers
 	maxEntry = 1 << 10         // bytes
 )
 
@@ -67,7 +67,7 @@ func main() {
 	log.Fatal(http.ListenAndServe(":8080", nil))
 }
 
-// start starts the server of this host. Without files of an earlier start, it forms a cluster with the others.
+// start starts this host's server. Without files from an earlier start, it forms a cluster with the other servers.
 func start(entries *list, servers []string, data string, noSync bool) (*raft.Raft, error) {
 	host, err := os.Hostname()
 	if err != nil {

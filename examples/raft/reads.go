@@ -11,8 +11,8 @@ import (
 // lease is how long a leader assumes, without asking, that it still leads. This is a bug: an election can be faster.
 const lease = 5 * time.Second
 
-// confirmation returns what a server calls before it serves a read from its list. Only "barrier" is correct. With the
-// others, a leader that is cut off serves stale reads.
+// confirmation returns the leadership check that a server makes before it serves a read from its replicated list. Only
+// the mode "barrier" is correct. With the other modes, a leader that is cut off serves stale reads.
 func confirmation(server *raft.Raft, reads string) (func() error, error) {
 	// A majority has confirmed this leader after the barrier, and the list has all earlier entries.
 	barrier := func() error { return server.Barrier(timeout).Error() }
@@ -27,7 +27,7 @@ func confirmation(server *raft.Raft, reads string) (func() error, error) {
 	return nil, fmt.Errorf("-reads is %q: use barrier, lease or flag", reads)
 }
 
-// byLease skips the barrier for some time after one has succeeded.
+// byLease skips the barrier for the duration of a lease after a barrier has succeeded.
 func byLease(barrier func() error) func() error {
 	var confirmed atomic.Pointer[time.Time]
 	return func() error {
@@ -43,7 +43,7 @@ func byLease(barrier func() error) func() error {
 	}
 }
 
-// byFlag skips the barrier after one has succeeded, until the server hears of another leader.
+// byFlag skips the barrier once a barrier has succeeded, until the server hears of another leader.
 func byFlag(server *raft.Raft, barrier func() error) func() error {
 	var leads atomic.Bool
 	return func() error {

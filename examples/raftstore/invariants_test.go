@@ -14,7 +14,7 @@ import (
 
 // invariants returns the five safety properties of the Raft paper (figure 3), and its rule for what must be on stable
 // storage before a server responds (figure 2). A history shows a violation only if a client happens to read its effect.
-// These fail at once, and name the server.
+// These invariants fail at once, and name the server.
 func invariants() []check.Invariant {
 	return []check.Invariant{
 		invariant{"election safety", electionSafety()},
@@ -26,7 +26,7 @@ func invariants() []check.Invariant {
 	}
 }
 
-// observer judges the next fact that a server has noted.
+// observer checks the next fact, an event that a server has recorded, and returns an error for a violation.
 type observer func(check.Observation) error
 
 type invariant struct {

@@ -48,7 +48,7 @@ func (s *server) send(messages []*pb.Message) error {
 		case kind == pb.MsgSnap:
 			s.sentSnapshots = append(s.sentSnapshots, m.GetTo())
 		case kind == pb.MsgVote || (kind == pb.MsgVoteResp || kind == pb.MsgAppResp) && !m.GetReject():
-			s.env.Note(promised{m})
+			s.env.Note(promised{m}) // a fact for the invariants: peers rely on this vote or acknowledgement
 		}
 		if outbox := s.outboxes[m.GetTo()]; outbox != nil {
 			outbox.Put(body)

@@ -19,8 +19,8 @@ const (
 	walName      = "wal"      // records with the hard state and new entries, each as a pb.Message
 )
 
-// storage is what Raft must remember, in memory and on a disk. After an error it must not be used: nobody knows what a
-// failed sync has stored, and a second sync does not tell. Open it again.
+// storage is what Raft must remember, in memory and on a disk. After an error, open it again instead of using it:
+// nobody knows what a failed sync has stored, and a second sync does not tell.
 type storage struct {
 	*raft.MemoryStorage
 	id   uint64 // the server's ID; each record of the log has it
@@ -161,7 +161,7 @@ func (s *storage) record(entries []*pb.Entry) *pb.Message {
 	return &pb.Message{From: &s.id, Term: s.hard.Term, Vote: s.hard.Vote, Commit: s.hard.Commit, Entries: entries}
 }
 
-// compact replaces the log up to an index by a snapshot. Some of those entries stay in memory for slow followers.
+// compact replaces the log up to index by a snapshot. kept is how many of those entries stay in memory for followers.
 func (s *storage) compact(index uint64, data []byte, kept uint64) error {
 	if _, err := s.CreateSnapshot(index, nil, data); err != nil {
 		return err

@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// Everything is short, so that a run of a few milliseconds has elections, snapshots and followers that fall behind.
+// All intervals are short, so that a run has elections, snapshots and lagging followers in a few ms of real time.
 const (
 	tick          = 20 * time.Millisecond
 	snapshotEvery = 4

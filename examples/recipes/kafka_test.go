@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// serveKafka imitates one broker, with its data in memory. It tells clients the address on which it listens, so that
-// must have the name of its node.
+// serveKafka imitates one broker, with its data in memory. The broker advertises the address on which it listens, so
+// that address must have the name of its node.
 func serveKafka() {
 	listen := func(network, _ string) (net.Listener, error) { return net.Listen(network, "kafka:9092") }
 	_, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ListenFn(listen), kfake.SeedTopics(1, "orders"))

@@ -5,7 +5,7 @@
 // [Replica] is the protocol alone, by Attiya, Bar-Noy and Dolev (Sharing memory robustly in message-passing
 // systems, J. ACM 42, 1995) with the two rounds of Lynch and Shvartsman for many writers. Each value has a
 // version: a counter, and the writer's name to break ties. A read asks a majority, takes the value with the
-// highest version, and stores it at a majority before it answers. A write asks a majority, and stores its value
+// highest version, and stores it at a majority before it responds. A write asks a majority, and stores its value
 // at a majority with the next higher version. There is no leader, and no compare-and-set: a register cannot
 // decide which of two writers was first.
 //
@@ -27,7 +27,7 @@
 //
 //	go run ./sim/mutate/mutants -bases 5 -schedules 1000 register-read-without-write-back ...
 //
-// Schedules until porcupine finds that a history is not linearizable, the median of five base seeds:
+// The numbers are the schedules until porcupine finds a history that is not linearizable (median of five base seeds):
 //
 //	half-is-a-majority           3   three replicas have a majority of one
 //	tie-not-broken               8   two writes have the same version
@@ -36,8 +36,8 @@
 //	answers-before-it-persists 179   messages are sent before the disk has finished
 //	answer-counts-twice        499   a duplicated datagram counts as the responses of two replicas
 //
-// The seventh bug, counting replies to an earlier life of the replica, shows in hardly any schedule. A short test
-// finds it instead, since a Replica alone accepts any input in any order.
+// The seventh bug, counting replies to requests from before the replica's restart, shows in hardly any schedule. A
+// short test finds it instead, since a Replica alone accepts any input in any order.
 //
 // The failure report of a read without write-back shows why the write-back is needed:
 //

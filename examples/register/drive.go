@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// tickEvery is the time between two ticks, and inputs is the capacity of a mailbox. When a mailbox is full, messages
+// tickEvery is the time between two ticks, and maxQueued is the capacity of a mailbox. When a mailbox is full, messages
 // are dropped, as the network may drop them, and operations are refused.
 const (
 	tickEvery = 50 * time.Millisecond
@@ -39,8 +39,8 @@ type Server struct {
 	endpoint core.Endpoint
 	wake     core.Signal
 	inbox    *core.Mailbox[input]
-	couriers map[string]*core.Mailbox[Message]
-	requests map[uint64]*request // by the operation's number
+	couriers map[string]*core.Mailbox[Message] // the outgoing queue for each member; a task (courier) sends from it
+	requests map[uint64]*request               // by the operation's number
 }
 
 // input is a message from another replica, or a client's request.

@@ -15,7 +15,7 @@ type Version struct {
 	Value   string
 }
 
-// Before reports whether v is older than w.
+// Before reports whether v was written before w.
 func (v Version) Before(w Version) bool {
 	return cmp.Or(cmp.Compare(v.Counter, w.Counter), cmp.Compare(v.Writer, w.Writer)) < 0
 }

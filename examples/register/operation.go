@@ -12,7 +12,7 @@ const (
 // operation is a read or a write in progress. It has two rounds: the first asks a majority for their versions,
 // the second stores one version at a majority, so that the first round of every later operation finds it. A write
 // stores a version newer than all that it has received. A read stores the newest that it has received: if only a
-// minority had it, a later read could still return an older one.
+// minority had it, a later read could still return an earlier value.
 type operation struct {
 	id       uint64
 	reads    bool

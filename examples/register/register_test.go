@@ -22,7 +22,7 @@ import (
 
 const linearizable = "linearizable register"
 
-// Faults end at faultsEnd; an operation started after that is answered within maxTicks.
+// Faults end at faultsEnd; an operation started after that gets a response within the duration maxTicks.
 const (
 	faultsEnd = 4 * time.Second
 	// A slow link may delay a packet, and all packets behind it, by 25 s in each direction.

@@ -2,18 +2,18 @@ package register
 
 import "slices"
 
-// Replica is the protocol and nothing else: it receives events and returns what to do. It uses no clock, network
-// or disk, starts no task and never blocks, and is deterministic. It must be used by one task only.
+// Replica is one replica of a register, as a pure state machine: it receives events and returns what to do. It uses no
+// clock, network or disk, starts no task, never blocks, and is deterministic. Only one task may use it.
 type Replica struct {
 	name    string
 	members []string // all replicas, including this one
 	state   State
-	rounds  uint64 // rounds started since the last restart
-	open    []*operation
+	rounds  uint64       // rounds of requests to the other replicas since the last restart
+	open    []*operation // the operations in progress
 	ready   Ready
 }
 
-// Ready is what the driver must do, in this order.
+// Ready is what the replica's caller must do, in this order.
 type Ready struct {
 	Persist  *State     // must be on disk before the rest is done; nil if nothing changed
 	Messages []Envelope // any of them may be lost

@@ -24,7 +24,7 @@ type harness struct {
 	inTransit  []envelope
 	history    *check.History
 	operations map[string]map[uint64]*check.Operation // by replica and number
-	clients    int
+	clients    int                                    // the number of operations started; each has a client of its own
 }
 
 // maxOperations is the maximum number of operations in a history. An operation that is open when its replica crashes
@@ -42,7 +42,7 @@ func (h *harness) boot(name string) {
 	h.perform(name)
 }
 
-// perform does what a driver must do, in the required order.
+// perform acts on a replica's Ready in the required order: it stores the state, sends messages, and responds.
 func (h *harness) perform(name string) {
 	ready := h.replicas[name].Ready()
 	if ready.Persist != nil {
@@ -122,7 +122,7 @@ func TestReplicasAgreeOnEveryInterleaving(t *testing.T) {
 		}
 		rt.Repeat(map[string]func(*rapid.T){
 			"operation":       func(rt *rapid.T) { h.perform(operation(rt)) },
-			"crash before it": func(rt *rapid.T) { h.boot(operation(rt)) },
+			"crash before it": func(rt *rapid.T) { h.boot(operation(rt)) }, // before Ready is performed
 			"crash":           func(rt *rapid.T) { h.boot(someone.Draw(rt, "replica")) },
 			"tick":            func(rt *rapid.T) { h.tick(someone.Draw(rt, "replica")) },
 			"deliver":         h.deliver,

@@ -11,7 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// cacheIfNewer caches a price unless a later version is there.
+// cacheIfNewer caches a price unless the cache has the same or a later version.
 var cacheIfNewer = redis.NewScript(`if tonumber(redis.call('HGET', KEYS[1], 'version') or 0) < tonumber(ARGV[2]) then
 	redis.call('HSET', KEYS[1], 'price', ARGV[1], 'version', ARGV[2]) end return 0`)
 
@@ -47,8 +47,8 @@ func (s shop) reprice(ctx context.Context, form url.Values) (string, error) {
 
 var unlock = redis.NewScript(`if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('DEL', KEYS[1]) end return 0`)
 
-// invoice returns the next number of an invoice. It holds a lease in Redis, which may expire: so the update checks
-// that nobody else has taken a number meanwhile.
+// invoice returns the next invoice number. It holds a lease in Redis, which may expire, so the update also checks that
+// nobody else has taken a number meanwhile.
 func (s shop) invoice(ctx context.Context, _ url.Values) (string, error) {
 	owner := rand.Text()[:8]
 	for {

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func all(condition bool) {
+func all(condition bool) { // makes one assertion of each kind
 	Always(condition, "a")
 	Sometimes(condition, "a")
 	Reachable("b \"c\"\n")
@@ -44,12 +44,13 @@ Sometimes false "a" %[1]q 15
 `, file), string(text))
 }
 
-func TestNothingIsAllocatedButForTheFirstReport(t *testing.T) {
+func TestOnlyTheFirstReportAllocates(t *testing.T) {
 	require.Zero(t, testing.AllocsPerRun(10, func() { all(false) }))
 	search(t)
 	require.Zero(t, testing.AllocsPerRun(10, func() { all(false) }))
 }
 
+// The table has the hashes of what was reported. When it is full, each new hash must still count as new.
 func TestAFullTableLosesNoReport(t *testing.T) {
 	search(t)
 	for hash := range uint64(2 * len(reported)) {

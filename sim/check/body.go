@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// bodyInterval is how often the body, the function of a scenario, is checked for a deadlock until it returns.
+// bodyInterval is how often the body is checked for a deadlock until it returns. The body is the test's function that
+// defines a scenario.
 const bodyInterval = 100 * time.Millisecond
 
 // awaitBody waits for the end of the body.
@@ -21,7 +22,7 @@ const bodyInterval = 100 * time.Millisecond
 // body is blocked for as long as a step may last, and none of its own goroutines is active, awaitBody closes the Worlds
 // early, which runs the deferred calls. If that unblocks the body, the run fails.
 func (r *Run) awaitBody(done <-chan struct{}) {
-	if natives.Probed != nil { // A timer would be on the fake clock of the probe.
+	if natives.Probed != nil { // Package probe checks this run in a synctest bubble, where a timer would use fake time.
 		<-done
 		return
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// racingClients has two clients that share a counter. They call the Run and a History before and after each access.
+// racingClients has two clients that share a counter without a lock. They call methods of check.Run and check.History
+// before and after each access, which must not hide the data race.
 func racingClients(config sim.Config) explore.Scenario {
 	return check.Scenario("clients", func(r *check.Run) {
 		w, history, count := r.World(config), r.NewHistory(), 0
@@ -53,7 +54,7 @@ func TestDataRacesAreFoundAndReplayedUnlessIgnored(t *testing.T) {
 	require.ErrorContains(t, err, "only with -race and sim.Config.DataRaces", "removing the option is no fix")
 }
 
-// pooling fails if a task gets a value that another has put into a sync.Pool.
+// pooling returns a scenario that fails if a task gets a value that another task has put into a sync.Pool.
 func pooling() explore.Scenario {
 	return check.Scenario("pooling", func(r *check.Run) {
 		w, pool := r.World(sim.Config{DataRaces: true}), new(sync.Pool)

@@ -14,7 +14,7 @@ type Earlier struct {
 	Node  string      // optional
 	Err   error
 	// Causes are what led to the violation, in the invariant's words. Each needs Step, At, Lane and Text. They become
-	// log lines of the trace, on which reports open.
+	// log lines of the trace, which reports show first.
 	Causes []trace.Event
 }
 
@@ -25,7 +25,7 @@ func (e *Earlier) Error() string { return e.Err.Error() }
 func (e *Earlier) Unwrap() error { return e.Err }
 
 // annotate adds the causes to the trace of a World, and moves the event of the failure to the end of the violation's
-// step. That event loses its number, which would be out of order there.
+// step. That event loses its ID, which would be out of order there.
 func (e *Earlier) annotate(events []trace.Event) []trace.Event {
 	if !slices.ContainsFunc(events, isFailure) {
 		return events

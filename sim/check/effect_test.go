@@ -17,6 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
+// TookEffect records the moment at which the system carried out an operation. In this file, "described" means that a
+// history has such records.
 func TestACallWithoutAResponseEndsAtItsObservedEffect(t *testing.T) {
 	for described, want := range map[bool]check.Judgement{false: check.Ok, true: check.Illegal} {
 		h := check.NewHistory(nil)
@@ -39,6 +41,7 @@ func TestLostEffectIsNotHidden(t *testing.T) {
 	assert.Equal(t, check.Illegal, check.Linearizable(register, h, time.Minute))
 }
 
+// Resolve declares that calls with neither a response nor a recorded effect never took place.
 func TestCallThatNeverTookEffectIsSeenByNobody(t *testing.T) {
 	for resolved, want := range map[bool]check.Judgement{false: check.Ok, true: check.Illegal} {
 		h := check.NewHistory(nil)
@@ -51,7 +54,8 @@ func TestCallThatNeverTookEffectIsSeenByNobody(t *testing.T) {
 	}
 }
 
-// For a call with a response, only its call and return are judged, and not the moment of TookEffect.
+// For a call with a response, the check uses only the times of the call and of its return, and not the moment of
+// TookEffect.
 func TestEffectOfAnAnsweredCallIsAHint(t *testing.T) {
 	// The server carries out a write after it has acknowledged it, and a read saw the value before that.
 	h := check.NewHistory(nil)

@@ -41,7 +41,7 @@ type eventually struct {
 	world     *sim.World
 	faultsEnd time.Duration // the end of the faults, as far as known
 	lastError error         // the latest error of Holds since faultsEnd
-	held      bool
+	held      bool          // the condition has become true
 	excused   bool
 }
 

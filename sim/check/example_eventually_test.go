@@ -29,8 +29,8 @@ func vote(env core.Env) {
 	}
 }
 
-// decisions requests one decision after another from the voters; each needs the given number of answers. A
-// nemesis partitions them for ten seconds, after which one may be lost permanently.
+// decisions requests one decision after another from the voters; each decision needs the given number of answers. A
+// nemesis partitions the voters for ten seconds, after which one voter may be lost permanently (sim.FaultCore).
 func decisions(r *check.Run, needed int) {
 	const faultsLast, within = 10 * time.Second, 5 * time.Second
 	w := r.World(sim.Config{})

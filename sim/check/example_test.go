@@ -10,12 +10,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// beats is a node's heartbeat.
+// beats is the event that a node notes for each heartbeat.
 type beats struct{}
 
 func (beats) AppendText(b []byte) []byte { return append(b, "beats"...) }
 
-// steadyHeart holds as long as two beats are at most one second apart.
+// steadyHeart is an invariant: consecutive heartbeats are at most one second apart.
 type steadyHeart struct{ last time.Duration }
 
 func (*steadyHeart) Name() string { return "a beat every second" }
@@ -39,7 +39,7 @@ func (h *steadyHeart) End() error {
 	return nil
 }
 
-// A node beats later each time. The invariant ends the run at the first late beat.
+// A node waits longer before each heartbeat. The invariant ends the run at the first late heartbeat.
 func Example() {
 	outcome := check.Execute(check.Settings{Name: "heart"}, func(r *check.Run) {
 		r.Hold(&steadyHeart{})

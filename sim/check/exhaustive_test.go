@@ -70,6 +70,7 @@ func Example_exhaustive() {
 	// all 1,314 schedules, complete (atomics are no interleaving points)
 }
 
+// Partial-order reduction (Reduce) skips equivalent schedules, and must not change the verdict.
 func TestReducedBankHasTheSameVerdicts(t *testing.T) {
 	for _, inOrder := range []bool{false, true} {
 		scenario, end := check.Repeated("bank", bank(inOrder))
@@ -83,8 +84,8 @@ func TestReducedBankHasTheSameVerdicts(t *testing.T) {
 
 func BenchmarkExhaustiveBank(b *testing.B) { benchmarkExhaustive(b, bank(true)) }
 
-// BenchmarkExhaustiveRun is explore's BenchmarkExhaustive as a test runs it: in a Run, with its own goroutine,
-// judge and outcome.
+// BenchmarkExhaustiveRun measures the program of BenchmarkExhaustive in package explore, but with the overhead that it
+// has in a test: each schedule is a check.Run, with its own goroutine, checks and outcome.
 func BenchmarkExhaustiveRun(b *testing.B) {
 	benchmarkExhaustive(b, func(r *check.Run) {
 		w := r.World(sim.Config{Stalls: sim.Quiet()})

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// A footprint has the sum of each integer or bool field and the length of each map, over all values that a server
+// refers to. A value that is reachable in two ways, as newest is here, counts once.
 func TestAFootprintSumsUpEachFieldOnce(t *testing.T) {
 	type lease struct {
 		cores uint32

@@ -15,8 +15,8 @@ type Invariant interface {
 	// Observe processes the next noted fact. An error means that the invariant is violated; it says what was
 	// expected and what was observed.
 	Observe(Observation) error
-	// End is called once, when nothing more will happen. It checks what must have happened by then. An error
-	// about a certain step should be an Earlier.
+	// End is called once, when nothing more will happen. It checks what must have happened by then. An error that
+	// blames a particular step of the run should have the type Earlier.
 	End() error
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// atMost holds if the number of noted facts never exceeds its field most, and is at least 1 by the end.
+// atMost is an invariant that holds if its fact is noted at most limit times, and at least once by the end.
 type atMost struct {
 	fact  fact
 	limit int

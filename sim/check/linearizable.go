@@ -51,7 +51,7 @@ func (h *History) judge(model porcupine.Model, timeout time.Duration) (Judgement
 	}
 	var guard modelGuard
 	guarded, judgement := guard.wrap(model), Ok
-	if !witnessed(guarded, operations) && guard.failure == nil {
+	if !witnessed(guarded, operations) && guard.failure == nil { // first try the observed order of the effects
 		judgement = linear.DecideBySorting(model, operations)
 	}
 	var panicked *explore.Failure
@@ -59,7 +59,7 @@ func (h *History) judge(model porcupine.Model, timeout time.Duration) (Judgement
 	switch {
 	case judgement != Unknown:
 		panicked = guard.failure
-	case timeout < 0 || natives.Probed != nil: // The fake clock of a probe stands still while porcupine computes.
+	case timeout < 0 || natives.Probed != nil: // Package probe runs under a fake clock, so a timeout would never pass.
 		judgement = linear.Decide(guarded, operations)
 		panicked = guard.failure
 	default:
@@ -180,9 +180,9 @@ func (h *History) judged(name string, model porcupine.Model, judgement Judgement
 	return judged
 }
 
-// noteHistory records whether a history has a response: without any, it is linearizable for every model. If the run
-// keeps its trace, it also keeps the history. It locks only once, because in a cluster test each lock is a scheduling
-// point.
+// noteHistory records whether any operation of a history has a response: a history without responses is linearizable
+// for every model. If the run keeps its trace, it also keeps the history. It locks only once, because in a cluster test
+// each lock is a scheduling point.
 func (r *Run) noteHistory(judged explore.Judged) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -41,7 +41,7 @@ func TestUnexportedFieldOfAMessageFailsAtTheUsersLine(t *testing.T) {
 	assert.Contains(t, o.Failure.Message, "request.id is not exported")
 }
 
-func TestAssertionOnTheTestSaysWhatToWrite(t *testing.T) {
+func TestAssertionOnTestingTInsteadOfTheRunSaysWhatToWrite(t *testing.T) {
 	inner := new(testing.T)
 	o := run(func(r *check.Run) { inTask(r, func(core.Env) { inner.FailNow() }) })
 	require.NotNil(t, o.Failure)
@@ -49,7 +49,7 @@ func TestAssertionOnTheTestSaysWhatToWrite(t *testing.T) {
 	assert.Contains(t, o.Failure.Message, "require.Equal(r, ...), not (t, ...)")
 }
 
-func TestAfterFuncIsNamedBesideAFailure(t *testing.T) {
+func TestAFailureWarnsAboutContextAfterFunc(t *testing.T) {
 	o := run(func(r *check.Run) {
 		inTask(r, func(env core.Env) {
 			ctx, cancel := env.WithCancel(env.Context())
@@ -93,6 +93,7 @@ func TestAWaitUnderARealDeadlineFails(t *testing.T) {
 	}
 }
 
+// Blocking natively means waiting outside the simulator, for example on a Go channel.
 func TestRunThatBlocksNativelyFailsAndEndsItsBody(t *testing.T) {
 	release := make(chan struct{})
 	defer close(release)

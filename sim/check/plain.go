@@ -2,9 +2,9 @@ package check
 
 import "strings"
 
-// withoutTrace removes testify's additions from a message: the place of the assertion is already the failure's key,
-// and the name of the test is known. It keeps what was expected and observed. Any other message is returned
-// unchanged.
+// withoutTrace removes the parts "Error Trace" and "Test" from a message of testify, because the failure's key already
+// has the line of the assertion, and the name of the test is known. It keeps what was expected and observed. Any other
+// message is returned unchanged.
 func withoutTrace(message string) string {
 	if !strings.Contains(message, "\tError Trace:\t") {
 		return message

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// worldPrefix returns the prefix of the streams of a run's World number i, counted from 0.
+// worldPrefix returns the prefix for the names of the choice streams of a run's World number i, counted from 0.
 func worldPrefix(i int) string {
 	if i == 0 {
 		return ""
@@ -63,6 +63,7 @@ func (p *prefixed) streamFor(s *choice.Stream) *choice.Stream {
 	return known
 }
 
+// prefixedPicks is the Picker of a prefixed chooser.
 type prefixedPicks struct {
 	streams *prefixed
 	picker  choice.Picker

@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// wrongForAStep has a number that is wrong only between two steps, long before the first scan.
+// wrongForAStep runs a task that makes a number wrong (not zero) only between two steps, long before the first periodic
+// call of check.Scanner.Scan. hold registers the invariant that watches the number.
 func wrongForAStep(r *check.Run, hold func(number *int)) {
 	number := 0
 	hold(&number)
@@ -80,7 +81,8 @@ func TestUnreachableFailsByItsName(t *testing.T) {
 }
 
 // recovering runs one node, which is down until the last fault ends at about +10s. The parameter serves is how long the
-// node then needs to become ready, and lasts is the length of the run.
+// node then needs to become ready, and lasts is the length of the run. healed has the deadline for the node to be
+// ready.
 func recovering(serves, lasts time.Duration, healed check.Healed) explore.Outcome {
 	settings := check.Settings{Name: "recovering", Chooser: choice.NewSeeded(3)}
 	return check.Execute(settings, func(r *check.Run) {
@@ -157,7 +159,7 @@ func TestEventuallyIsNotHeldByAStepThatComesTooLate(t *testing.T) {
 	for _, early := range []bool{false, true} {
 		o := run(func(r *check.Run) {
 			w := r.World(sim.Config{Stalls: sim.Quiet()})
-			so := false
+			so := false // whether the condition is met
 			r.Hold(check.Eventually(w, check.Healed{
 				Name: "so", Within: time.Second, From: func() time.Duration { return time.Second },
 				Holds: func(time.Duration) error {

@@ -25,26 +25,26 @@ const scanEvery = 256
 type Run struct {
 	name    string
 	chooser choice.Chooser
-	keep    int
+	keep    int                // see sim.Config.Keep
 	watch   func(w *sim.World) // called after every step; may be nil
-	stacks  bool
-	spare   *sim.Spare
+	stacks  bool               // see sim.Config.Stacks
+	spare   *sim.Spare         // memory that consecutive Worlds reuse
 	judge   *Judge
 
 	mu         detector.Mutex
 	worlds     []*sim.World
 	failure    *explore.Failure
-	helpers    map[string]bool
-	reached    map[string]uint64
-	steps      bool // some invariant is checked after every step
-	unknown    []string
-	responded  []string // the names of the judged histories with a response
-	silent     []string // the names of the judged histories without any response
-	heldLate   bool     // a per-step invariant was added after the last World had run
-	judged     []explore.Judged
+	helpers    map[string]bool   // the functions that have called Helper
+	reached    map[string]uint64 // the number of calls of Reached, by name
+	steps      bool              // some invariant is checked after every step
+	unknown    []string          // the names of the histories whose linearizability could not be decided in time
+	responded  []string          // the names of the judged histories with a response
+	silent     []string          // the names of the judged histories without any response
+	heldLate   bool              // a per-step invariant was added after the last World had run
+	judged     []explore.Judged  // the histories that were checked
 	settings   []explore.Setting
-	watermarks map[string]int64
-	drawn      []trace.Choice
+	watermarks map[string]int64      // the largest value that Watermark has received, by name
+	drawn      []trace.Choice        // the choices of Draw and DrawSeed, for the trace
 	logged     map[int][]trace.Event // the run's own log lines, by the number of Worlds when each was logged
 	ended      bool                  // the outcome is final
 }
@@ -90,8 +90,8 @@ func (r *Run) World(config sim.Config) *sim.World {
 	return w
 }
 
-// Hold adds invariants to the run. Call it before the World runs: facts that were noted earlier are not
-// repeated.
+// Hold adds invariants that must hold during the run. Call it before the World runs: the invariants do not receive
+// facts that were noted earlier.
 func (r *Run) Hold(invariants ...Invariant) {
 	r.judge.Add(invariants...)
 	r.mu.Lock()

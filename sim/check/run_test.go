@@ -35,7 +35,7 @@ type fact string
 
 func (f fact) AppendText(b []byte) []byte { return append(b, f...) }
 
-func TestRunThatHoldsHasNoFailure(t *testing.T) {
+func TestPassingRunHasNoFailure(t *testing.T) {
 	o := run(func(r *check.Run) {
 		inTask(r, func(env core.Env) { require.NoError(r, env.Sleep(env.Context(), time.Second)) })
 		assert.Equal(r, "test", r.Name())
@@ -114,12 +114,13 @@ func TestAFailureInAHelperIsAttributedToItsCaller(t *testing.T) {
 	assert.Contains(t, here.Function, "TestAFailureInAHelperIsAttributedToItsCaller")
 }
 
+// assertNothing is a test helper that always fails.
 func assertNothing(r *check.Run) {
 	r.Helper()
 	require.Fail(r, "nothing holds")
 }
 
-func TestPanicIsAFailureAtItsPlace(t *testing.T) {
+func TestPanicIsAFailureAtItsSourceLine(t *testing.T) {
 	inBody := run(func(*check.Run) { panic("in the body") }).Failure
 	inside := run(func(r *check.Run) {
 		inTask(r, func(core.Env) {
@@ -130,7 +131,7 @@ func TestPanicIsAFailureAtItsPlace(t *testing.T) {
 	for _, f := range []*explore.Failure{inBody, inside} {
 		require.NotNil(t, f)
 		assert.Regexp(t, `^sim/check/run_test.go:\d+$`, f.Key)
-		assert.Contains(t, f.Function, "TestPanicIsAFailureAtItsPlace")
+		assert.Contains(t, f.Function, "TestPanicIsAFailureAtItsSourceLine")
 		assert.Contains(t, f.Stack, "run_test.go")
 		assert.NotContains(t, f.Stack, "goroutine", "the same failure has the same text in every run")
 	}
@@ -284,6 +285,7 @@ func (l lastFirst) Picker() choice.Picker { return l }
 
 func (lastFirst) Next(ready []choice.Ready, _ choice.Touched) int { return len(ready) - 1 }
 
+// A pick is the choice of which ready task runs next. The keys of the picks of a run's second World have a prefix.
 func TestPicksOfASecondWorldReplayUnderTheirOwnKeys(t *testing.T) {
 	body := func(r *check.Run) {
 		for range 2 {
@@ -298,7 +300,7 @@ func TestPicksOfASecondWorldReplayUnderTheirOwnKeys(t *testing.T) {
 			w.Run()
 		}
 	}
-	seconds := 0
+	seconds := 0 // the number of recorded picks in the second World
 	for seed := range uint64(30) {
 		recorder := choice.NewRecorder(lastFirst{choice.NewSeeded(seed)})
 		recorded := check.Execute(check.Settings{Name: "two worlds", Chooser: recorder}, body)

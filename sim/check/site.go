@@ -26,8 +26,8 @@ var frameworkPackages = [...]string{
 	"github.com/windtunnel/windtunnel/sim/check.",
 }
 
-// findSite returns the innermost place on the calling goroutine's stack that is in the user's code: not in a
-// function in helper, and not in the standard library.
+// findSite returns the innermost place on the calling goroutine's stack that is in the user's code. It skips the
+// standard library, frameworkPackages, and the test helpers whose names are in helper.
 func findSite(helper map[string]bool) site {
 	pcs := make([]uintptr, 128)
 	calls := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])

@@ -52,7 +52,8 @@ func panicsOf(stack string) [][]stackFrame {
 	return append(panics, frames)
 }
 
-// repanicPrefix is the prefix of functions that recover a panic of the body and panic with it again.
+// repanicPrefix is the prefix of the names of functions that recover a panic of the test's body, and panic with it
+// again.
 const repanicPrefix = "github.com/windtunnel/windtunnel/sim/simtest.rapidRun."
 
 // panicMessage describes every panic of a stack, in the order in which they occurred. Only the value of the last panic

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-const stackOfTheKernel = `goroutine 7 [running]:
+const stackOfTheSimulator = `goroutine 7 [running]:
 runtime/debug.Stack()
 	/go/src/runtime/debug/stack.go:26 +0x5e
 panic({0x1, 0x2})
@@ -18,7 +18,7 @@ created by github.com/windtunnel/windtunnel/sim.(*World).Run in goroutine 6
 `
 
 func TestPanicInTheSimulatorIsAttributedToIt(t *testing.T) {
-	frames := panicFrames(stackOfTheKernel)
+	frames := panicFrames(stackOfTheSimulator)
 	const loop = "github.com/windtunnel/windtunnel/sim.(*World).loop"
 	assert.Equal(t, site{"loop.go:94", loop}, panicSite(frames))
 	assert.Equal(t, loop+" loop.go:94\n", stackText(frames))
@@ -42,8 +42,9 @@ func TestPanicIsAttributedToTheUsersInnermostCall(t *testing.T) {
 	assert.Equal(t, site{"user.go:4", "example.test/user.(*T[...]).f"}, panicSite(frames))
 }
 
+// If a deferred call panics during another panic, the message names both panics.
 func TestEveryPanicIsNamed(t *testing.T) {
-	assert.Equal(t, "panic: last", panicMessage("last", stackOfTheKernel))
+	assert.Equal(t, "panic: last", panicMessage("last", stackOfTheSimulator))
 	assert.Equal(t, "panic at user.go:4: (its source is not here)\n"+
 		"then a deferred call panicked at user.go:9: last", panicMessage("last", stackOfAUser))
 	assert.Empty(t, afterPanic("goroutine 7 [running]:\n"))

@@ -33,7 +33,7 @@ type following struct {
 	choice.Seeded
 	world *sim.World
 	done  uint64
-	wrong int
+	wrong int // choices that were made in an unexpected step
 }
 
 func (f *following) StepDone() { f.done++ }

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestWatermarkKeepsTheLargestOfARun(t *testing.T) {
+func TestWatermarkKeepsTheLargestValueOfARun(t *testing.T) {
 	o := run(func(r *check.Run) {
 		for _, value := range []int64{2, 7, 3} {
 			r.Watermark("queued", value)

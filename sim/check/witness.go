@@ -28,7 +28,7 @@ func witnessed(model porcupine.Model, operations []porcupine.Operation) bool {
 	})
 }
 
-// witness is the replay of one partition.
+// witness replays the operations of one partition of a history, to prove that they are linearizable.
 type witness struct {
 	step    func(state, input, output any) (bool, any)
 	equal   func(a, b any) bool
@@ -64,6 +64,7 @@ const (
 	end
 )
 
+// explains reports whether the order of the observed effects is a valid linearization of the operations.
 func (w *witness) explains(operations []porcupine.Operation) bool {
 	events, ok := eventsOf(operations)
 	for i := 0; ok && i < len(events); i++ {

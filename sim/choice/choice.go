@@ -31,7 +31,7 @@ func (k Kind) String() string {
 // Choice is one question to a Chooser.
 type Choice struct {
 	Kind         Kind
-	Stream       *Stream
+	Stream       *Stream  // the sequence of questions that it belongs to, such as the delays of one task
 	N            uint64   // the question's number in its stream, from 0
 	Alternatives int      // the answer is in [0, Alternatives); at least 1, below 1<<32
 	Weights      []uint32 // the alternatives' relative weights, their sum below 1<<32; nil: all equal
@@ -43,7 +43,7 @@ type Chooser interface {
 	Choose(c Choice) int
 }
 
-// Key identifies the question across runs: "pick g1#0/push 17".
+// Key identifies the question across runs, by its kind, its stream's label and its number: "pick g1#0/push 17".
 func (c Choice) Key() string { return string(c.AppendKey(make([]byte, 0, len(c.Stream.label)+16))) }
 
 // AppendKey appends the question's key.

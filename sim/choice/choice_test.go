@@ -29,7 +29,7 @@ func TestAskNumbersItsQuestions(t *testing.T) {
 	require.EqualValues(t, 3, recorder.Asked())
 }
 
-// last always answers the last alternative.
+// last is a Chooser that always picks the last alternative.
 type last struct{}
 
 func (last) Choose(c Choice) int { return c.Alternatives - 1 }
@@ -52,7 +52,7 @@ func TestSeededAnswersAreAFunctionOfSeedStreamAndNumber(t *testing.T) {
 	})
 }
 
-func TestStreamsOfOneLabelDifferByKind(t *testing.T) {
+func TestStreamIDsDifferByKindAndByLabel(t *testing.T) {
 	require.NotEqual(t, NewStream(Pick, "a").ID(), NewStream(Stall, "a").ID())
 	require.NotEqual(t, NewStream(Pick, "a").ID(), NewStream(Pick, "b").ID())
 }

@@ -11,7 +11,7 @@ type Picker interface {
 // Ready is a task that could run next.
 type Ready struct {
 	Stream  *Stream // the task's stream of kind Pick
-	N       uint64  // the number of the question in Stream that would draw the task's rank without a Picker
+	N       uint64  // the index, in Stream, of the choice that would draw the task's rank without a Picker
 	Arrival uint64  // numbers the tasks of a run in the order in which they became ready
 }
 

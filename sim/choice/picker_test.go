@@ -13,6 +13,8 @@ func (l lastInLine) Picker() Picker { return l }
 
 func (lastInLine) Next(ready []Ready, _ Touched) int { return len(ready) - 1 }
 
+// A Picker decides which ready task runs next. A Recorder stores its decisions as ranks: task priorities that reproduce
+// the same order in a replay.
 func TestARecorderKeepsThePicksOfItsChooserAsRanks(t *testing.T) {
 	require.Nil(t, PickerOf(NewSeeded(1)))
 	require.Nil(t, PickerOf(NewRecorder(NewSeeded(1))))

@@ -39,6 +39,7 @@ func (r *Recorder) Answers() map[string]int { return maps.Clone(r.answers) }
 // Asked returns the number of questions asked so far.
 func (r *Recorder) Asked() uint64 { return r.count }
 
+// recordedPicks is a Picker that passes its decisions to a Recorder.
 type recordedPicks struct {
 	recorder *Recorder
 	Picker

@@ -10,12 +10,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// question is one question of a program, which asks its questions in order.
+// question is one choice that a simulated program asks its Chooser to make. A program is a list of questions.
 type question struct {
 	stream       string
 	alternatives int
 }
 
+// run asks the questions of a program in order, and returns the answers.
 func run(program []question, chooser Chooser) []int {
 	streams := make(map[string]*Stream)
 	var answers []int
@@ -89,10 +90,11 @@ func TestReplayerAsksItsFallbackForUnrecordedChoices(t *testing.T) {
 	require.Equal(t, seeded, changed)
 }
 
-// loudest is a chooser that decides all stalls and leaves the other kinds to the chooser that it wraps.
-type loudest struct{ Chooser }
+// longestStalls is a chooser that gives every stall (a delay of a task) its highest value, and leaves the other kinds
+// to the chooser that it wraps.
+type longestStalls struct{ Chooser }
 
-func (s loudest) Choose(c Choice) int {
+func (s longestStalls) Choose(c Choice) int {
 	if c.Kind == Stall {
 		return c.Alternatives - 1
 	}
@@ -100,7 +102,7 @@ func (s loudest) Choose(c Choice) int {
 }
 
 func Example() {
-	recorder := NewRecorder(loudest{NewSeeded(1)})
+	recorder := NewRecorder(longestStalls{NewSeeded(1)})
 	push, stall := NewStream(Pick, "g1#0/push"), NewStream(Stall, "g1#0/push")
 	fmt.Println("rank", push.Ask(recorder, 8, nil), "stall", stall.Ask(recorder, 5, nil))
 

@@ -7,7 +7,7 @@ import "slices"
 type Replayer struct {
 	recorded map[string]*recorded
 	fallback Chooser // answers what was not recorded; nil: 0
-	key      []byte
+	key      []byte  // a buffer for the key of the current question
 }
 
 type recorded struct {

@@ -1,7 +1,7 @@
 package choice
 
-// Schedule determines the answers to the questions (values of Choice) of a run that is made in another process, where
-// no Chooser can be asked.
+// Schedule determines the answer to each Choice, or question, of a run in another process, where no Chooser can be
+// asked.
 type Schedule struct {
 	Answers map[string]int // by key
 	Seed    uint64         // seeds random answers to all other questions; if 0, they get the default answer
@@ -16,8 +16,8 @@ type Scheduled interface {
 	Answered(c Choice, answer int)
 }
 
-// ScheduleOf returns a chooser's schedule, and a function to report the answers of the run to it. It returns false if
-// the chooser has none.
+// ScheduleOf returns a chooser's schedule, and a function that reports the answers of the run to the chooser. It
+// returns false if the chooser has no schedule.
 func ScheduleOf(chooser Chooser) (s Schedule, answered func(c Choice, answer int), ok bool) {
 	scheduled, ok := chooser.(Scheduled)
 	if !ok {

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+// A Schedule describes a chooser as data, so that another process can make its choices. An answer is the alternative
+// that is picked for a choice.
 func TestScheduleOfAReplayerHasItsAnswersAndItsFallbacksSeed(t *testing.T) {
 	answers := map[string]int{"stall g1 3": 2}
 	s, _, ok := choice.ScheduleOf(choice.NewReplayer(answers, nil))

@@ -58,6 +58,7 @@ func HashString(seed uint64, text string) uint64 {
 	return Mix(h, tail)
 }
 
+// word returns the first eight bytes of text as a little-endian number.
 func word(text string) uint64 {
 	_ = text[7]
 	return uint64(text[0]) | uint64(text[1])<<8 | uint64(text[2])<<16 | uint64(text[3])<<24 |

@@ -73,7 +73,8 @@ func hasResponse(j explore.Judged) bool {
 // array without a lock, because recording must not change the schedule, and a search runs one goroutine at a time.
 var heldChecks [1024]struct{ method, name string }
 
-// recordHeld tells the search that a check has held, once in a run.
+// recordHeld tells the search that a check has held, at most once per check in a run. method is the method of Cluster
+// that has made the check, such as "Always".
 //
 //go:norace
 func recordHeld(method, name string) {
@@ -101,15 +102,16 @@ func hasHeld(method, name string) bool {
 	return false
 }
 
-// sendGap tells the search what a run has not checked. Build its texts without package fmt, whose pool could change the
-// schedule. Tests replace it.
+// sendGap tells the search what a run has not checked. Build its texts without package fmt, whose sync.Pool could
+// change the schedule. It is a variable so that tests can replace it.
 var sendGap = records.Gap.Send
 
 // undecided counts a run in which a check has no verdict.
 func (c *Cluster) undecided(name, reason string) {
 	c.t.Helper()
 	c.t.Logf("%s: undecided, %s", name, reason)
-	// `windtunnel test` would list a direct call of Reachable as a coverage state that some run must reach.
+	// Call Reachable through a variable, because `windtunnel test` would list a direct call as a coverage state that
+	// some run must reach.
 	count := assert.Reachable
 	count("undecided: " + name)
 }

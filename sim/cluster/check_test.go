@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A gap is something that a run reports as not checked. Here the gaps are an Eventually that holds only after its time
+// limit, and the final state of an Always that no Eventually of the same name follows.
 func TestALateEventuallyAndAnAlwaysWithoutFinalCheckAreReported(t *testing.T) {
 	var gaps []string
 	original := sendGap

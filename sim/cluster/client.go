@@ -24,8 +24,8 @@ type Client struct {
 
 // RequestOption is a header of a Client's request, or a value that its response provides.
 type RequestOption struct {
-	header, text      string
-	provided, pointer string
+	header, text      string // set by Header: the name and the value
+	provided, pointer string // set by Provide: the name and the JSON pointer
 }
 
 // Header adds a header to a request.
@@ -45,7 +45,8 @@ func (c *Client) Reset() {
 }
 
 // HTTP is like the function HTTP. When the request is sent, each ${name} in its URL, body and headers is replaced by
-// the value that was last provided under that name, escaped for its place. Without such a value, Send returns an error.
+// the value that was last provided under that name, escaped as a URL or a JSON body requires. Without such a value,
+// Send returns an error.
 func (c *Client) HTTP(method, url, body string, options ...RequestOption) Request {
 	return Request{Name: requestName(method, url, body), Send: func() (string, error) {
 		c.mu.Lock()

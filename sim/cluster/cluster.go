@@ -20,16 +20,16 @@ type Cluster struct {
 	host      *dbstate.Host
 	authority *authority // nil: UseTLS was not called
 
-	checkedHistory atomic.Bool // checkedHistory says that Linearizable has had a history with a response.
-	service        *service    // service is what SerialEquivalence and RetrySafety need to know of the nodes.
+	checkedHistory atomic.Bool // whether Linearizable has checked a history with at least one response
+	service        *service    // what SerialEquivalence and RetrySafety need to know about the nodes
 }
 
 // New returns the cluster of a test, without nodes. Plain go test skips the test. Each subtest may have a cluster of
 // its own; parallel subtests take turns. The nodes stop when the test has ended, after any cleanups that the test adds
 // later.
 //
-// Call New at the start of the test, but after t.Parallel: the process of a node of StartFunc runs the test up to this
-// call, and then runs the node's function.
+// Call New at the start of the test, but after t.Parallel: a node that StartFunc starts is a new process, which runs
+// the test up to this call, and then runs the node's function.
 func New(t testing.TB) *Cluster {
 	t.Helper()
 	if assigned, ok := control.AssignedFunction(); ok {
@@ -37,8 +37,8 @@ func New(t testing.TB) *Cluster {
 		functionOf(assigned.Function)()
 		os.Exit(0)
 	}
-	// Failure files identify a delay by the number of its scheduling point. Removing either of these two calls would
-	// renumber the points.
+	// The next two calls must stay as they are, although the cleanup does nothing. Each has scheduling points, and
+	// failure files identify a delay by the number of its point, so removing a call would invalidate existing files.
 	t.Cleanup(func() { _ = t.Failed() })
 	_, hosted := os.LookupEnv(control.TestVariable)
 	if work, searched := program.AssignedWork(); searched && work.Seeded {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Counter is a workload for servers that keep a counter together. It is 0 at first. See CheckCounter.
+// Counter is a workload for servers that replicate a counter, which is 0 at first. See CheckCounter.
 type Counter struct {
 	Servers   []*Node
 	Increment func(ctx context.Context, server string) error // adds 1
@@ -41,11 +41,11 @@ func (c *Cluster) CheckCounter(n Counter) {
 	read := w.numberReader(n.Read)
 	// A read comes first, because each increment that fails while the servers start widens the bounds.
 	first := []prerequisite{{respondsBeforeFaults, read}, {writesBeforeFaults, increment}}
-	if secondModel {
+	if secondModel { // A failure file of an early version is replayed; it was recorded without this increment.
 		first = first[:1]
 	}
 	w.run(first, checkCounterRead(n.StaleReads), client{increment, maxThinkTime}, client{read, maxThinkTime})
-	if singleCheck {
+	if singleCheck { // A failure file is replayed that was recorded without checkRecovery.
 		w.judge(read, n.StaleReads, checkCounter)
 		w.requireWrite(increment)
 		return
@@ -88,7 +88,7 @@ func checkCounter(h history, staleReads bool) anomaly {
 	return anomaly{}
 }
 
-// findExcess returns an anomaly if no choice of increments explains the value of a read.
+// findExcess returns an anomaly if a read is negative, or higher than the number of increments sent before it ended.
 func findExcess(increments []operation, read operation) anomaly {
 	var latest operation
 	sent := 0
@@ -110,8 +110,8 @@ func findExcess(increments []operation, read operation) anomaly {
 }
 
 // shortfall explains why a read is too low, or returns "". A read must be at least the number of increments
-// acknowledged before it, and at least any earlier read plus the increments in between. involved has only the latest of
-// the increments.
+// acknowledged before it, and at least any earlier read plus the increments in between. involved has the operations to
+// show in the report: the reads, and only the latest of the increments.
 func shortfall(acknowledged, reads []operation, read operation) (text string, involved []operation) {
 	var began []int // began has the beginnings of the increments that the read must count, in order.
 	for _, op := range acknowledged {

@@ -24,7 +24,7 @@ type Disk struct{ n *Node }
 // Disk returns the disk of the node.
 func (n *Node) Disk() *Disk { return &Disk{n} }
 
-// DiskOptions say what kind of disks machines have.
+// DiskOptions say what kind of disks the nodes have.
 type DiskOptions struct {
 	// Strict promises only what POSIX does: a new name is on the disk when its folder was synced.
 	Strict bool
@@ -32,7 +32,7 @@ type DiskOptions struct {
 	Sector int
 }
 
-// Disks sets the kind of disk for the machines that start after this call.
+// Disks sets the kind of disk for the nodes that start after this call.
 func (c *Cluster) Disks(o DiskOptions) {
 	c.t.Helper()
 	c.do(control.Request{Action: control.Disks, Disk: control.Disk{Strict: o.Strict, Sector: o.Sector}})

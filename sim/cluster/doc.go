@@ -32,20 +32,22 @@
 //
 // A workload waits until a write succeeds. Then the faults begin, and each server has a writing client and a reading
 // client. Then the faults end, and the workload checks the recovery: it reads, writes and reads again at each server,
-// and checks the history. With PowerCuts, the clients then run for another second, all of Disturbed, or else of
-// Servers, lose their power at once and restart, and the recovery is checked again. The clients stop early at a
-// response that no later response can explain.
+// and checks the history. If the faults include PowerCuts, the clients then run for another second, all nodes in the
+// workload's field Disturbed (or in Servers, if it is empty) lose their power at once and restart, and the recovery is
+// checked again. The clients stop early at a response that is wrong whatever follows it.
 //
 // The test fails if no server serves one of these steps within two minutes. A single server that does not serve them is
-// named in the output of the search, and fails the test with EveryServer. Faults has no default: without it, none are
-// injected. A FaultLimit keeps them to some servers at a time, and each Action of an operator is drawn like a fault.
+// named in the output of the search, and fails the test if the workload sets EveryServer. The field Faults has no
+// default: without it, no faults are injected. A FaultLimit bounds how many servers have faults at a time, and each
+// Action of an operator is drawn like a fault.
 //
 // In one run of four, the faults begin at once and disturb the first start of the servers. The first write then need
 // not succeed until the faults have ended. A program that was started before their end is restarted if it exits.
 //
-// With Holds, a livelock ends that wait early: the servers have sent each other at least 500 messages a second for five
-// seconds, and five times as many as in a quiet second. After an error of its disk, a server need not accept writes
-// until it is restarted. A single server gets one writing client, so list it twice to check concurrent writes.
+// If the faults include Holds, the wait for the recovery ends early at a livelock: the servers have sent each other at
+// least 500 messages a second for five seconds, and five times as many as in a quiet second. After an error of its
+// disk, a server need not accept writes until it is restarted. A single server gets one writing client, so list it
+// twice to check concurrent writes.
 //
 // # The machine of a node
 //

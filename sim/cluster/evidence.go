@@ -15,9 +15,9 @@ import (
 // of its schedule.
 var secondModel = os.Getenv(control.SecondModelVariable) != ""
 
-// requireResponse handles a history in which no operation has returned, which every model explains. Faults or the seed
-// can cause that, so the run counts as undecided. But if the baseline run ends without a single history that has a
-// response, the mistake is in the test, and it fails.
+// requireResponse handles a history in which no operation has returned, and which therefore passes the check against
+// any model. Faults or the seed can cause that, so the run counts as undecided. But if the baseline run ends without a
+// single history that has a response, the mistake is in the test, and the test fails.
 func (c *Cluster) requireResponse(name string, h *check.History) {
 	c.t.Helper()
 	if secondModel {
@@ -33,7 +33,7 @@ func (c *Cluster) requireResponse(name string, h *check.History) {
 		cause = fmt.Sprintf("none of the %d operations has returned", len(operations))
 	}
 	c.undecided(name, cause)
-	if c.do(control.Request{Action: control.IsBaseline}).Absent {
+	if c.do(control.Request{Action: control.IsBaseline}).Absent { // not the baseline run
 		return
 	}
 	c.t.Cleanup(func() {

@@ -9,6 +9,7 @@ import "unsafe"
 // maxDistance is larger than any binary. A closure that captures variables is in the heap, which is farther away.
 const maxDistance = 1 << 31
 
+// known is the reference function.
 func known() {}
 
 // constantOf returns the address of what a function value points to.

@@ -12,9 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/servicecheck"
 )
 
-// maskedCheck is the variant of SerialEquivalence and RetrySafety that replays failure files of version 2 of the
-// simulated machine. It leaves out the columns that differ between serial runs. Those files identify messages and
-// points by number, so neither maskedCheck nor the type snapshot may change.
+// maskedCheck is the variant of SerialEquivalence and RetrySafety that replays failure files which were stored with
+// version 2 of the simulation's behavior; see secondModel. It masks, or leaves out, the columns that differ between
+// serial runs. Those files identify messages and points by number, so neither maskedCheck nor the type snapshot may
+// change.
 type maskedCheck struct {
 	c        *Cluster
 	start    func(*Cluster) *Postgres
@@ -23,8 +24,9 @@ type maskedCheck struct {
 	initial  snapshot  // the data before any request was sent
 }
 
-// sendConcurrently and sendWithRetries must not fail the test. That would need a call of t.Helper, which adds
-// scheduling points, and so would change the point numbers that failure files refer to.
+// sendConcurrently and sendWithRetries return the responses, and the serial orders to compare them with. They must not
+// fail the test. That would need a call of t.Helper, which adds scheduling points, and so would change the point
+// numbers that failure files refer to.
 func (s *maskedCheck) sendConcurrently() (snapshot, [][]int) {
 	var mu sync.Mutex // guards ended and seen
 	var ended []int
@@ -83,13 +85,14 @@ func (s *maskedCheck) startService() {
 	time.Sleep(servicecheck.StartTime)
 }
 
+// setReporting decides, by control.Mute or control.Unmute, whether reports show the database statements that follow.
 func (s *maskedCheck) setReporting(action control.Action) {
 	s.c.t.Helper()
 	s.c.do(control.Request{Action: action, Guest: &control.Guest{}})
 }
 
-// judge fails the test under a name unless one of the serial orders gives the data and responses in seen. how
-// describes, for the message, how the requests were sent.
+// judge fails the test, as a violation of the invariant name, unless one of the serial orders gives the data and
+// responses in seen. how describes, for the message, how the requests were sent.
 func (s *maskedCheck) judge(name, how string, seen snapshot, orders [][]int) {
 	s.c.t.Helper()
 	time.Sleep(servicecheck.SettleTime)
@@ -147,7 +150,7 @@ const shiftSequences = `SELECT setval(name, nextval(name) + 1000) FROM (
 	SELECT format('%I.%I', schemaname, sequencename)::regclass AS name FROM pg_sequences
 	WHERE increment_by > 0 AND max_value - coalesce(last_value, start_value)::numeric > 10000 OFFSET 0) sequences`
 
-// runSerially sends requests one by one to a new cluster.
+// runSerially sends requests one by one to a new cluster. With shifted, it first runs shiftSequences.
 func (s *maskedCheck) runSerially(order []int, shifted bool) snapshot {
 	s.c.t.Helper()
 	s.c.do(control.Request{Action: control.Clear})

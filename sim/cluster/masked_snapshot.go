@@ -10,7 +10,7 @@ import (
 
 // snapshot holds the tables of the database after some requests, and the responses to these requests.
 type snapshot struct {
-	// tables has the rows of each table. A response is a table with one value.
+	// tables has the rows of each table. A response is stored as a table with one value.
 	tables map[string][][]string
 	failed map[int]error // the errors of the failed requests, by request number
 }
@@ -54,7 +54,8 @@ func (s snapshot) addTables(db *Postgres) {
 	}
 }
 
-// A value is compared word by word, so that a timestamp in a JSON document does not hide the rest of it.
+// wordPattern matches a word. Values are compared word by word, so that a timestamp in a JSON document can be ignored
+// without ignoring the rest of the document.
 var wordPattern = regexp.MustCompile(`[^\s,"'{}\[\]()]+`)
 
 // wordPlace identifies a word position within the values of one column.
@@ -63,7 +64,7 @@ type wordPlace struct {
 	column, word int
 }
 
-// words returns the words at each place, sorted.
+// words returns the words at each position, sorted.
 func (s snapshot) words() map[wordPlace][]string {
 	all := map[wordPlace][]string{}
 	for table, rows := range s.tables {
@@ -82,7 +83,7 @@ func (s snapshot) words() map[wordPlace][]string {
 	return all
 }
 
-// volatile returns the places whose words differ in again, which is another run of the same requests.
+// volatile returns the word positions whose words differ in again, which is another run of the same requests.
 func (s snapshot) volatile(again snapshot) map[wordPlace]bool {
 	places, others := map[wordPlace]bool{}, again.words()
 	for place, words := range s.words() {
@@ -114,7 +115,8 @@ func (s snapshot) rows(table string, ignored map[wordPlace]bool) map[string]int 
 // valueSeparator cannot be in a value of PostgreSQL.
 const valueSeparator = "\x00"
 
-// difference describes a table or a response in which two snapshots differ.
+// difference describes a table or a response in which two snapshots differ. subject is its name, and own and other
+// describe the differing rows of each snapshot.
 type difference struct{ subject, own, other string }
 
 // differences compares the tables, and the responses that this snapshot has.

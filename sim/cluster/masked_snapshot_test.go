@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// charged returns the snapshot of a run with one response, and with the given rows in the table "charges".
 func charged(response string, rows ...[]string) snapshot {
 	s := newSnapshot()
 	s.addResponse(0, response, nil)

@@ -37,7 +37,7 @@ func (c *Cluster) MySQL(name string, options ...DatabaseOption) *MySQL {
 	m.database = cmp.Or(reply.Database, control.Database)
 	session, _ := m.connect()
 	session.Close()
-	if reply.Absent {
+	if reply.Absent { // There is no snapshot of the migrated database yet.
 		for _, migrate := range functions {
 			if err := migrate(m.DSN() + "?multiStatements=true&parseTime=true"); err != nil {
 				c.t.Fatalf("cluster: migrate %s: %v", name, err)

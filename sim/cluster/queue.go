@@ -52,6 +52,7 @@ func (c *Cluster) CheckQueue(q Queue) {
 	})
 	first := []prerequisite{{respondsBeforeFaults, enqueue}}
 	w.run(first, checkDequeue(q.AtLeastOnce), client{enqueue, maxThinkTime}, client{dequeue, 2 * maxThinkTime})
+	// an old failure file is replayed, whose run checked the servers only once
 	if singleCheck {
 		w.judgeQueue(dequeue, q.AtLeastOnce, 0)
 		w.requireWrite(enqueue)
@@ -85,7 +86,7 @@ func (w *workload) requireDelivery(enqueue, dequeue call) {
 	delivered := func() bool {
 		return slices.ContainsFunc(w.history.reads, func(op operation) bool { return len(op.values) > 0 })
 	}
-	if secondModel || delivered() {
+	if secondModel || delivered() { // secondModel: a replay of a run from before this check
 		return
 	}
 	w.c.Eventually("a dequeue returns an element", recoveryTime, func() error {
@@ -126,7 +127,7 @@ func (w *workload) drain(dequeue call, atLeastOnce bool, givenUp int) anomaly {
 	}
 }
 
-// checkDequeue returns the readCheck of a queue.
+// checkDequeue returns the check that is applied to each dequeue during the run.
 func checkDequeue(atLeastOnce bool) readCheck {
 	return func(h history, read operation) anomaly {
 		same := history{writes: h.writes}

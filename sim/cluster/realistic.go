@@ -17,8 +17,9 @@ const (
 )
 
 // UseRealisticNetwork makes TCP retransmit as on Linux: it waits twice as long after each loss. What a partition has
-// dropped then arrives with the next retransmission, so a connection can stall twice as long as its link, or longer. By
-// default, it arrives 200 ms after the partition. Call it right after New.
+// dropped then arrives with the next retransmission, so a connection can stall for twice the length of the partition,
+// or longer. By default, that data arrives 200 ms after the partition has ended. Call UseRealisticNetwork right after
+// New.
 func (c *Cluster) UseRealisticNetwork() {
 	c.t.Helper()
 	c.do(control.Request{Action: control.Realistic})
@@ -34,7 +35,7 @@ func (c *Cluster) BlackHole(n *Node, peers ...*Node) {
 
 // SetAddresses makes a name resolve to the addresses of up to 16 nodes, in this order. An entry that names no node is a
 // dead address, at which nothing responds. Without entries, the name leads only to its own node again. The name must be
-// one that Add accepts. It needs UseRealisticNetwork.
+// valid as the name of a node; see Add. It needs UseRealisticNetwork.
 func (c *Cluster) SetAddresses(name string, nodes ...string) {
 	c.t.Helper()
 	c.do(control.Request{Action: control.SetAddresses, Node: name, Nodes: nodes})

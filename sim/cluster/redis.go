@@ -87,7 +87,7 @@ func (c *Cluster) requestOf(r *Redis, action string) control.Request {
 	return control.Request{}
 }
 
-// requireInfo returns an error unless what the server says about its role and its replicas contains a text.
+// requireInfo returns an error unless the server's reply to "INFO replication" contains a text.
 func (r *Redis) requireInfo(text string) error {
 	reply, err := askRedis(r.Address(), r.c.requestOf(r, "ask "+r.name).Args, "INFO", "replication")
 	if err == nil && !strings.Contains(strings.Join(reply, ""), text) {

@@ -40,7 +40,7 @@ func (c *Cluster) CheckRegister(r Register) {
 	w.run([]prerequisite{{respondsBeforeFaults, write}}, checkRegisterRead,
 		client{write, maxThinkTime}, client{read, maxThinkTime})
 	const name = string(linearizable)
-	if singleCheck {
+	if singleCheck { // only in replays of failure files that were recorded without checkRecovery
 		w.readLast(read, false)
 		c.Linearizable(name, model.Register(0), registerHistory(w.history, namesOf(r.Servers)))
 		w.requireWrite(write)
@@ -60,7 +60,7 @@ func (c *Cluster) CheckRegister(r Register) {
 }
 
 // valueUse bounds when a register held one value, by two of the operations that wrote or read the value. The value was
-// in the register before the end of first, and after the beginning of last.
+// in the register at some time before first ended, and at some time after last began.
 type valueUse struct{ first, last *operation }
 
 func (u *valueUse) add(op *operation) {
@@ -119,7 +119,7 @@ func describeUse(op operation, value int) string {
 
 // registerHistory converts a history for the linearizability check. Client 2i writes to server i, and client 2i+1 reads
 // from it. Failed reads are left out, and so are failed writes whose value no read has returned: values are unique, so
-// these explain nothing.
+// these writes cannot explain any read.
 func registerHistory(h history, servers []string) *check.History {
 	type event struct {
 		moment

@@ -24,9 +24,9 @@ type Request struct {
 	Send func() (response string, err error)
 }
 
-// HTTP returns a request whose response is the status code and the body. The codes 409, 429 and 500 or more are errors:
-// with the first two the service declines the request, which must then have no effect. A body that begins with { or [
-// is sent as JSON, any other as a form. For headers, cookies and values of earlier responses, use a Client.
+// HTTP returns a request whose response is the status code and the body. The codes 409, 429 and 500 or more are errors.
+// With 409 or 429 the service declines the request, which must then have no effect. A body that begins with { or [ is
+// sent as JSON, any other as a form. For headers, cookies and values of earlier responses, use a Client.
 func HTTP(method, url, body string) Request {
 	return Request{Name: requestName(method, url, body), Send: func() (string, error) {
 		return sendHTTP(&http.Client{Timeout: time.Minute}, method, url, body, nil)

@@ -133,9 +133,9 @@ func (s *Sentinels) Primary() *Redis {
 
 // sentinelView is what one Sentinel knows.
 type sentinelView struct {
-	sentinel, primary string
+	sentinel, primary string // the names of this Sentinel, and of the server that it considers the primary
 	flags             string // flags is "master" unless the primary is down, or is being replaced.
-	replicas, others  int
+	replicas, others  int    // how many replicas and other Sentinels it knows
 }
 
 func viewOf(n *Node) (sentinelView, error) {

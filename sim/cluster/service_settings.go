@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbstate"
 )
 
-// service is what the function that starts a service has set up in the current cluster.
+// service records what the test's function that starts the service under test has set up in the current cluster.
+// SerialEquivalence and RetrySafety use it to find the data to compare.
 type service struct {
 	redis   []control.Request   // redis has the requests that have started Redis servers.
 	nodes   []string            // nodes has the names of the nodes on which a program was started.

@@ -21,13 +21,13 @@ type Set struct {
 	Disturbed []*Node       // Disturbed are the only nodes that have faults. If it is empty, all do.
 	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 2.5 to 20 s.
 
-	// EveryServer fails the test unless each server serves both calls again after the faults, and all replicas agree. A
-	// shutdown that hangs then fails the test, too. Without EveryServer, the search only names such servers, because a
-	// follower may refuse requests by design.
+	// EveryServer fails the test unless each server serves Add and Read again after the faults, and all replicas agree.
+	// A shutdown that hangs then fails the test, too. Without EveryServer, the search only reports the servers that do
+	// not recover, because a follower may refuse requests by design.
 	EveryServer bool
 
 	Limit   FaultLimit // Limit bounds how many nodes have faults at a time.
-	Actions []Action   // Actions are mixed in with the faults.
+	Actions []Action   // Actions are an operator's actions, which are drawn like the faults.
 }
 
 // CheckSet runs a workload (see the package comment) that adds unique numbers and reads the set. It fails the test if
@@ -40,7 +40,7 @@ func (c *Cluster) CheckSet(s Set) {
 	add, read := w.writer(s.Add), w.reader(s.Read)
 	w.run([]prerequisite{{respondsBeforeFaults, add}}, checkSetRead(s.StaleReads),
 		client{add, maxThinkTime}, client{read, maxThinkTime})
-	if singleCheck {
+	if singleCheck { // a replay of a failure that was recorded before workloads had checkRecovery
 		w.judge(read, s.StaleReads, checkSet)
 		w.requireWrite(add)
 		return
@@ -82,7 +82,8 @@ func checkSet(h history, staleReads bool) anomaly {
 	return anomaly{}
 }
 
-// findRepeatedElement returns the first duplicate in a history without unexpected elements.
+// findRepeatedElement returns an anomaly for the first read that has an element twice. All elements that were read must
+// have been added.
 func findRepeatedElement(h history) anomaly {
 	for _, read := range h.reads {
 		sorted := slices.Sorted(slices.Values(read.values))
@@ -105,8 +106,8 @@ type witness struct {
 // witnesses has the witness of element i+1 at index i.
 type witnesses []witness
 
-// knownElements returns the witnesses of a history without unexpected elements. Where reads may be stale, a replica may
-// also show an element that is not durable yet, so only acknowledgements count.
+// knownElements returns the witness of each element. All elements that were read must have been added. Where reads may
+// be stale, a replica may also show an element that is not durable yet, so only acknowledgements count.
 func knownElements(h history, staleReads bool) witnesses {
 	known := make(witnesses, len(h.writes))
 	for i, write := range h.writes {

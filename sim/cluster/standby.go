@@ -14,16 +14,16 @@ import (
 )
 
 // StandbyOf makes the server a hot standby that streams from another server, which may be a standby itself. It has
-// caught up when Cluster.Postgres returns, and takes no migrations of its own. It has the settings of the primary,
-// except for synchronous_standby_names, and then its own.
+// caught up when Cluster.Postgres returns, and takes no migrations of its own. It inherits the settings of the primary,
+// except for synchronous_standby_names. Its own settings override them.
 //
 // Replication is asynchronous, unless the primary names the standby's node:
 //
 //	primary := c.Postgres("db1", cluster.Setting("synchronous_standby_names", "db2"))
 //	standby := c.Postgres("db2", cluster.StandbyOf(primary))
 //
-// There, a name with a hyphen or a dot needs double quotes. To point a standby to a promoted server, run ALTER SYSTEM
-// SET primary_conninfo = 'host=db2 user=postgres' on it, and then SELECT pg_reload_conf().
+// In that setting, a name with a hyphen or a dot needs double quotes. To point a standby to a promoted server, run
+// ALTER SYSTEM SET primary_conninfo = 'host=db2 user=postgres' on it, and then SELECT pg_reload_conf().
 func StandbyOf(primary *Postgres) PostgresOption {
 	return PostgresOption{primaries: []*Postgres{primary}}
 }

@@ -44,7 +44,8 @@ func Store(t testing.TB, program string, args ...string) {
 	New(t).checkStore(control.Disk{MayBeStrict: true}, program, args)
 }
 
-// Store is the function Store with the kind of disk that Disks has set: by default one like ext4, in all runs.
+// Store is like the function Store, but uses the kind of disk that Disks has set in all runs. By default that disk
+// behaves like ext4.
 func (c *Cluster) Store(program string, args ...string) {
 	c.t.Helper()
 	c.checkStore(control.Disk{}, program, args)
@@ -87,7 +88,7 @@ type storeCheck struct {
 
 const afterPowerCut = "the power cut"
 
-// maxStoreTime is how long a call may take, in virtual time.
+// maxStoreTime is how long one execution of the program may take, in virtual time.
 const maxStoreTime = 10 * time.Minute
 
 // write has the program store the next records. If mayLosePower is set, the run may cut the power meanwhile.
@@ -102,6 +103,7 @@ func (s *storeCheck) write(mayLosePower bool) (powerFailed bool) {
 	switch {
 	case end.Off:
 		s.after = afterPowerCut
+	// secondModel is set only in replays of failure files that were recorded without this check.
 	case end.Code == 0 && len(s.stored) == 0 && !secondModel:
 		s.fail(control.StoreFails, "write 0 reports no record, so there is nothing to check: it must print "+
 			"\"stored 0\" on a line of its own when that record is durable; it has printed:\n%s", end.Output)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestStoresPrintTheNumbersOfTheirRecords(t *testing.T) {
+func TestRecordNumbersAreParsedFromOutputAndListedAsRanges(t *testing.T) {
 	printed := "opening\nhas 2\nhas 0\nhas 1 or more\nit has 9\nhas 1\r\nhas 7\nstored 5\nhas"
 	has := slices.Sorted(maps.Keys(numbers(printed, "has")))
 	require.Equal(t, []int{0, 1, 2, 7}, has)

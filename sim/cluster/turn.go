@@ -12,7 +12,7 @@ var turns struct {
 
 	mu    sync.Mutex // guards owner and count
 	owner string     // the name of the test; empty: none
-	count int
+	count int        // the number of clusters so far
 }
 
 // takeTurn waits until no other test has a cluster, and returns the number of this test's cluster, from 1.

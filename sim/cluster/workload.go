@@ -38,6 +38,9 @@ const (
 )
 
 // workload drives the built-in workloads, such as CheckRegister. It runs their clients, and records what they see.
+//
+// The package variables secondModel and singleCheck are true, and endsEarly is false, only in replays of failure files
+// from earlier versions of windtunnel, whose workloads made other requests.
 type workload struct {
 	faultPlan
 	c         *Cluster
@@ -106,7 +109,7 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		w.c.do(control.Request{Action: control.LimitFaults, Number: w.limit.Nodes, By: w.limit.recovery()})
 	}
 	w.length = w.drawLength()
-	reply := control.Reply{Absent: true}
+	reply := control.Reply{Absent: true} // Absent: the faults have not begun
 	if !secondModel && len(w.faults) > 0 {
 		reply = w.c.disturb(control.DisturbStart, w.disturbed, w.kinds())
 	}
@@ -226,7 +229,7 @@ func (w *workload) runClients(end time.Time) {
 	w.reportWrongRead()
 }
 
-// ask makes a request to each server in turn. It returns their errors if fewer than need succeed.
+// ask makes the request r to each server in turn. It returns their errors if the number of successes is below need.
 func (w *workload) ask(r call, need int) error {
 	var errs []error
 	for _, n := range w.servers {
@@ -240,7 +243,7 @@ func (w *workload) ask(r call, need int) error {
 	return errors.Join(errs...)
 }
 
-// readLast makes the final reads. One of them must succeed, or all if reads may be stale.
+// readLast makes a final read at each server. One read must succeed, or all if reads may be stale.
 func (w *workload) readLast(read call, staleReads bool) {
 	w.c.t.Helper()
 	name, need := respondsAfterFaults, 1

@@ -26,7 +26,8 @@ func asOf(h history, m moment) history {
 	return history{writes: cut(h.writes), reads: cut(h.reads)}
 }
 
-// requireSameVerdicts compares the check of each response with the check of the whole history up to that response.
+// requireSameVerdicts requires that early, which judges each read as its response arrives, agrees with isWrong, which
+// judges the whole history up to that response.
 func requireSameVerdicts(t *rapid.T, h history, early readCheck, isWrong func(history) bool) {
 	reads := successes(h.reads)
 	slices.SortFunc(reads, func(a, b operation) int { return a.ended.order - b.ended.order })
@@ -66,9 +67,9 @@ func TestTheFirstWrongResponseIsRecognized(t *testing.T) {
 
 func TestTheCheckOfEachReadRespectsStaleReadsAndAtLeastOnce(t *testing.T) {
 	for _, c := range []struct {
-		script string
-		check  readCheck
-		want   rule
+		script string    // "w" is a write, "w!" a refused write, and "r1,2" a read that returns 1 and 2
+		check  readCheck // the argument allows stale reads or, for a queue, repeated deliveries
+		want   rule      // the rule that the last read breaks
 	}{
 		{"w r1 r", checkSetRead(true), ""},
 		{"w r1,1", checkSetRead(true), nothingDuplicated},

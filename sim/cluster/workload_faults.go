@@ -36,13 +36,13 @@ const (
 	actionTimeout   = 10 * time.Second
 )
 
-// faultPlan has the fields by which all workloads describe their faults, and who must recover from them.
+// faultPlan has the fields by which all workloads describe their faults.
 type faultPlan struct {
 	faults      []Fault
-	disturbed   []*Node
+	disturbed   []*Node // the only nodes that have faults; all if it is empty
 	limit       FaultLimit
 	actions     []Action
-	everyServer bool
+	everyServer bool // the test fails unless every server works again after the faults
 }
 
 func (p faultPlan) validate() error {
@@ -78,7 +78,8 @@ func (p faultPlan) kinds() []Fault {
 
 func (l FaultLimit) recovery() time.Duration { return cmp.Or(l.Recovery, defaultRecovery) }
 
-// startOperator performs the actions that the run draws, until Calm. wait returns when the last one has ended.
+// startOperator starts a goroutine that performs the actions that the run draws, until Cluster.Calm ends the faults.
+// wait returns when the last action has ended.
 func (w *workload) startOperator() (wait func()) {
 	if len(w.actions) == 0 {
 		return func() {}
@@ -114,7 +115,8 @@ func (a Action) perform(server string) error {
 	return err
 }
 
-// restartAll stops all servers that may have faults, and then starts them again. Under a limit, they take turns.
+// restartAll stops all servers that may have faults, and then starts them again. Under a FaultLimit, it restarts only
+// that many at a time.
 func (w *workload) restartAll(stop func(*Node)) {
 	w.c.t.Helper()
 	nodes := w.disturbed

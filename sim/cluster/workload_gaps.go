@@ -9,7 +9,7 @@ import (
 type workloadGap struct{ what, why, remedy string }
 
 // clientGaps returns what the history of the concurrent clients leaves unchecked. The history must not include the
-// requests before and after these clients.
+// requests that the workload sends before these clients start and after they end.
 func clientGaps(h history, writers int) (gaps []workloadGap) {
 	const remedy = "raise its For, or check the errors of its calls"
 	if writers == 1 {
@@ -29,10 +29,11 @@ func clientGaps(h history, writers int) (gaps []workloadGap) {
 // reportGaps tells the search what the concurrent clients have not checked. It does so only in the baseline run and in
 // runs of the maximum length: in a shorter run, a single fault can block the clients for the whole time.
 func (w *workload) reportGaps(h history) {
-	if singleCheck {
+	if singleCheck { // The run replays a failure file of an earlier version.
 		return
 	}
 	gaps := clientGaps(h, len(w.servers))
+	// In the reply to IsBaseline, Absent means that this is not the baseline run.
 	if len(gaps) == 0 || w.length < w.longest && w.c.do(control.Request{Action: control.IsBaseline}).Absent {
 		return
 	}

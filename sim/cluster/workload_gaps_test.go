@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A gap is something that a workload could not check. In a script, w is a write and r a read; "?" marks an operation
+// that has failed, and "!" an operation that was refused.
 func TestClientGapsNameWhatWasNotChecked(t *testing.T) {
 	names := func(text string, writers int) (all []string) {
 		for _, gap := range clientGaps(script(text), writers) {

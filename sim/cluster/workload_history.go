@@ -104,7 +104,8 @@ func (a anomaly) involving(operations ...operation) anomaly {
 	return a
 }
 
-// findUnexpected returns the first element of a read that no write explains. verb is what the workload calls a read.
+// findUnexpected returns the anomaly of the first value that a read has returned and that no write explains. verb is
+// the workload's word for a read, for the message.
 func (h history) findUnexpected(verb string) anomaly {
 	for _, read := range h.reads {
 		for _, element := range read.values {

@@ -19,7 +19,8 @@ const (
 	minJitter = 125 * time.Microsecond
 )
 
-// drawLength returns how long the clients and the faults of this run last.
+// drawLength returns how long the clients and the faults of this run last. Here and below, endsEarly is false only in
+// replays of failure files from versions whose workloads had a fixed length and no common tick.
 func (w *workload) drawLength() time.Duration {
 	if !endsEarly {
 		return w.longest
@@ -40,8 +41,8 @@ func (c client) drawPause() time.Duration {
 	return min(control.UntilBeat(passed())+rand.N(c.maxPause).Truncate(control.Beat)+jitter, c.maxPause)
 }
 
-// backOff waits for the next tick after an error, and returns the error. Otherwise the polling during one election
-// would make more requests than the clients of a short run.
+// backOff waits for the next tick after an error, and returns the error. Without that wait, polling a cluster during
+// one leader election would send more requests than all clients send in a short run.
 func backOff(err error) error {
 	if err != nil && endsEarly {
 		time.Sleep(control.UntilBeat(passed() + pollInterval))

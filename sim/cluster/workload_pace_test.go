@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
+// The ticks are the multiples of control.Beat since the run began. Clients wait for them so that their requests
+// overlap.
 func TestClientsSendTheirRequestsShortlyAfterACommonTick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(runBegan))

@@ -28,7 +28,7 @@ type recovery struct {
 	write, read call
 	judge       func() // judge makes the final reads, and ends the test if the history is wrong.
 	backlog     int    // backlog is the number of elements that judge takes out of a queue.
-	staleReads  bool
+	staleReads  bool   // whether reads may lag behind writes, as with eventual consistency
 }
 
 // checkRecovery checks the servers as the faults have left them, because a restart repairs a server that is stuck. With
@@ -52,6 +52,8 @@ func (w *workload) checkRecovery(r recovery) {
 	default:
 		w.checkReplicas(r)
 	}
+	// A run may draw a shorter length for the workload. Tell the host, because the rest of the test may wrongly assume
+	// that the full time has passed.
 	if w.length < w.longest && !w.c.t.Failed() {
 		w.c.do(control.Request{Action: control.EndShortWorkload})
 	}
@@ -130,7 +132,8 @@ func (w *workload) reportOrWarn(found anomaly, summary string) {
 }
 
 // awaitServers repeats the requests that servers have not served since a moment, and returns the servers that still do
-// not serve them. Without EveryServer, it does not wait for kinds of requests that only a leader seems to serve.
+// not serve them. Without the workload's option EveryServer, it does not wait for kinds of requests that only a leader
+// seems to serve.
 func (w *workload) awaitServers(r recovery, since moment) []silence {
 	for end := time.Now().Add(w.patience()); ; time.Sleep(retryInterval) {
 		for _, s := range w.history.silentSince(since, namesOf(w.servers)) {
@@ -195,7 +198,8 @@ func (h history) silentSince(since moment, servers []string) (silent []silence) 
 	return silent
 }
 
-// isShared reports whether two servers have served some of the operations at about the same time.
+// isShared reports whether two servers have served some of the operations at about the same time. If so, that kind of
+// request is not served by a leader alone.
 func isShared(all []operation) bool {
 	served := successes(all)
 	for i := 1; i < len(served); i++ {

@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// In the text of a history, "w" is a write and "r" a read; "?" marks a failed operation and "!" a refused one. "r1,2"
+// is a read that returns 1 and 2. The faults end after the second operation.
 func TestOnlyRequestsAfterTheFaultsShowARecovery(t *testing.T) {
 	for text, want := range map[string]string{
 		"w r w? w r r?": "[]",

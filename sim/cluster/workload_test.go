@@ -48,10 +48,10 @@ func script(text string) (h history) {
 	return h
 }
 
-// scripted is a history with its anomalies: by default, and with StaleReads or AtLeastOnce.
+// scripted is a history, in the notation of script, with the rule that it breaks; "" means none.
 type scripted struct {
 	script       string
-	strict, weak rule
+	strict, weak rule   // the broken rule by default, and with the option StaleReads or AtLeastOnce
 	text         string // the text of the anomaly that is found by default
 }
 
@@ -125,8 +125,8 @@ type server struct {
 	read  func() []int
 }
 
-// drawHistory runs concurrent requests against a server. Each takes effect at one moment; one that fails may do so
-// after it has ended, or never. finalReads follow when all have ended.
+// drawHistory runs concurrent requests against a server. Each request takes effect at one moment. A request that fails
+// may take effect after it has ended, or never. When all have ended, finalReads more reads follow.
 func drawHistory(t *rapid.T, s server, finalReads int) (h history) {
 	order := 0
 	now := func() moment { order++; return moment{order: order} }

@@ -48,9 +48,9 @@ type Campaign struct {
 	// Zero means every 64th seed, and also all of the first seeds up to about 10,000 steps. A negative value means
 	// none.
 	TwinEvery int
-	// Choose, if set, returns which of the open scenarios gets the next run, or -1 to end the campaign. Use it if some
-	// scenarios need more runs than others. The argument and the result are indexes in Scenarios. It is called by one
-	// goroutine at a time. If it is nil, the scenarios take turns.
+	// Choose, if set, returns which of the open scenarios (those that may still get runs) gets the next run, or -1 to
+	// end the campaign. Use it if some scenarios need more runs than others. The argument and the result are indexes in
+	// Scenarios. It is called by one goroutine at a time. If it is nil, the scenarios take turns.
 	Choose func(open []int) int
 	// Each, if set, is called with every run when it ends, by one goroutine at a time.
 	Each func(Ran)
@@ -68,6 +68,7 @@ type Ran struct {
 	Outcome  Outcome
 }
 
+// blocked reports whether the run was aborted because a task blocked outside the simulation.
 func (r Ran) blocked() bool { return r.Outcome.blocked() }
 
 // Report is what a campaign found about one scenario.
@@ -77,16 +78,16 @@ type Report struct {
 	Strategy   string
 	Runs       int // up to and including the first failure, or all
 	Steps      uint64
-	Virtual    time.Duration
-	Reached    []Count    // by name
-	Faults     []Fault    // by kind
-	Rare       []Branch   // points at which rare branches may be taken, by name
-	SiteFaults []Branch   // faults at call sites, by name
-	Watermarks []Highest  // by name
-	Eventually []Eventual // conditions that must eventually become true, by name
-	Unknown    []string   // checks that could not decide, each once, by name
-	Unjudged   []Unjudged // the checks of Unknown, with the number of runs and a seed
-	Found      []Found    // in the order of their seeds; one for each key
+	Virtual    time.Duration // simulated time of all runs together
+	Reached    []Count       // the coverage states that runs have reached, by name
+	Faults     []Fault       // by kind
+	Rare       []Branch      // points at which rare branches may be taken, by name
+	SiteFaults []Branch      // faults that are injected at single lines of code, by name
+	Watermarks []Highest     // the highest value of each watermark over all runs, by name
+	Eventually []Eventual    // conditions that must eventually become true, by name
+	Unknown    []string      // checks that could not decide, each once, by name
+	Unjudged   []Unjudged    // the checks of Unknown, with the number of runs and a seed
+	Found      []Found       // in the order of their seeds; one for each key
 	// Diverged describes a seed that had two different traces. If it is set, nothing else in the report can be
 	// trusted.
 	Diverged *Divergence
@@ -94,7 +95,8 @@ type Report struct {
 	// should add up to it. A run is Unrepeated if its repetition had another trace, and Undecided if it has
 	// Outcome.Unknown.
 	Started, Passed, Failed, Unrepeated, Undecided int
-	// Vacuous, Undone and Unreached list the entries that every run has in the Outcome fields of the same names.
+	// Vacuous lists the checks that had nothing to judge, Undone the workloads that did not return, and Unreached the
+	// calls of After and Inject that were never due. Each lists only the entries that all runs have in common.
 	Vacuous, Undone, Unreached []string
 	// Panics has up to 32 elements of Outcome.Panics, and Panicked counts the runs that have any.
 	Panics   []string

@@ -17,6 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// campaign runs a campaign and returns its reports. Most tests use two dice-throwing scenarios from another test file:
+// rare fails in 5 of 216 schedules, and safe never fails.
 func campaign(t *testing.T, c explore.Campaign) []explore.Report {
 	t.Helper()
 	reports, err := c.Explore(context.Background())
@@ -259,11 +261,12 @@ func TestFailureThatDoesNotComeBackIsNotReported(t *testing.T) {
 	assert.Contains(t, r.Found[0].Diverged.Error(), "is something shared between runs?")
 }
 
-// A native lock may block one run of a seed and not another: the machine decides, and not the schedule.
+// Whether a real mutex blocks a run depends on the machine, and not on the schedule. So it is no sign of nondeterminism
+// if only the repetition of a seed blocks.
 func TestBlockedRepetitionIsNoDivergence(t *testing.T) {
 	for _, of := range []struct {
 		fails       bool // the first run fails
-		repeatEvery int
+		repeatEvery int  // Campaign.TwinEvery: how often a seed runs twice to check determinism
 	}{{false, 0}, {true, 0}, {true, -1}} {
 		fails, runs := of.fails, 0
 		body := func(chooser choice.Chooser, keep bool) explore.Outcome {

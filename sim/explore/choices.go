@@ -13,7 +13,8 @@ import (
 )
 
 // Choices maps choice.Choice.Key to the answer, for the choices of a run that did not get the default answer.
-// In JSON they are grouped by stream, one line per stream, so that a diff shows which stream changed:
+// In JSON they are grouped by stream, a numbered sequence of related choices. Each stream has one line of number=answer
+// pairs, so that a diff shows which stream changed:
 //
 //	"pick g1#0/push": "17=3 18=1"
 type Choices map[string]int

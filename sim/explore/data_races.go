@@ -21,8 +21,8 @@ func isSimulatedRace(f *Failure, config map[string]string) bool {
 }
 
 // replayRace is called with the result of the first replay of a simulated data race, and replays it again if needed.
-// The file may come from a release whose detector missed an earlier race in the same run, so the last replays use that
-// release's race mode.
+// The file may come from an earlier release of windtunnel, whose use of the detector missed another race that comes
+// first in the same run. So the last replays use that release's settings.RaceMode.
 func replayRace(f File, body Body, answer Answer) (_ Answer, err error) {
 	if answer.Verdict == Gone && !settings.DetectsDataRaces(answer.Outcome.config()) {
 		return Answer{}, fmt.Errorf("replay: %w", errNoDetector)
@@ -44,7 +44,7 @@ func hasKey(a Answer, f File) bool {
 	return a.Outcome.Failure != nil && a.Outcome.Failure.Key == f.Failure.Key
 }
 
-// raceModeChooser chooses one settings.RaceMode, and gives the default answer to all other questions.
+// raceModeChooser chooses the given settings.RaceMode, and takes the default at all other choices.
 type raceModeChooser struct {
 	mode     settings.RaceMode
 	wasAsked bool // a World has drawn its mode, and so was under the race detector

@@ -10,13 +10,13 @@ import (
 // Demands lists what the runs of a scenario must reach, taken together. If a situation never occurs, the absence of
 // failures says little about it.
 type Demands struct {
-	Sometimes []string // coverage states, named as in Count, that some run must reach
-	Faults    []string // kinds of faults, named as in Fault, that must take effect
+	Sometimes []string // coverage states that some run must reach, by their Count.Name
+	Faults    []string // kinds of faults that must take effect, by their Fault.Kind
 }
 
-// Unmet returns one line for each demand that no run of the report met: a state that was not reached, or a kind
-// of fault that never took effect. It also lists eventual conditions that were never judged, which need no
-// demand.
+// Unmet returns one line for each demand that no run of the report met: a state that was not reached, or a kind of
+// fault that never took effect. It also lists each condition that must eventually become true (see Eventual) and did so
+// in no run. These conditions are always demanded, so Demands does not list them.
 func (d Demands) Unmet(r Report) []string {
 	var unmet []string
 	for _, state := range d.Never(r) {
@@ -96,7 +96,8 @@ func (r Report) And(more Report) Report {
 	return r
 }
 
-// inAllRuns returns what two sets of runs have in common. A set without runs does not count.
+// inAllRuns returns the names that are in both a and b, which come from two sets of runs. A list from zero runs is
+// ignored.
 func inAllRuns(a []string, runsOfA int, b []string, runsOfB int) (common []string) {
 	if runsOfA == 0 {
 		return b
@@ -109,7 +110,7 @@ func inAllRuns(a []string, runsOfA int, b []string, runsOfB int) (common []strin
 	return common
 }
 
-// inAnyRun returns the sorted union of what two sets of runs have. It is bounded, because names may be random.
+// inAnyRun returns the sorted union of two lists of names. Its length is bounded, because names may be random.
 func inAnyRun(a, b []string) []string {
 	const maxElements = 32
 	if len(b) == 0 {

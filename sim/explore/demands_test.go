@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// partly returns a report that meets only some of the demands in demanded. Fault.Biting counts the injections that took
+// effect.
 func partly() explore.Report {
 	return explore.Report{
 		Scenario: "s", Runs: 7, Virtual: time.Second,
@@ -20,11 +22,12 @@ func partly() explore.Report {
 	}
 }
 
+// demanded has the coverage states that runs must reach, and the faults that must take effect.
 var demanded = explore.Demands{
 	Sometimes: []string{"a", "b"}, Faults: []string{"cut", "crash", "loss"},
 }
 
-// Unmet lists states that no run reached, faults that never took effect, and conditions that were never judged.
+// Unmet lists states that no run reached, faults that never took effect ("bit"), and conditions that were never judged.
 func TestUnmetIsWhatNeverOccurredBitOrWasJudged(t *testing.T) {
 	assert.Equal(t, []string{
 		`"b" was never reached`,

@@ -16,8 +16,9 @@ type Divergence struct {
 	Seed          uint64
 	Where         string // how the second run was made, such as "in another process"
 	First, Second uint64 // their trace hashes
-	// Event is the number, from 0, of the first event that differs, and the strings are the two events. Event
-	// is -1 if no two runs with a kept trace showed the difference.
+	// Event is the number, from 0, of the first event that differs, and FirstEvent and SecondEvent are that event in
+	// the two runs. Event is -1 if the difference did not appear again in the runs that were made to record their
+	// traces.
 	Event                   int
 	FirstEvent, SecondEvent string
 }
@@ -31,9 +32,9 @@ func (d *Divergence) Error() string {
 	return fmt.Sprintf("%s\nfirst difference, event %d:\n  %s\n  %s", s, d.Event, d.FirstEvent, d.SecondEvent)
 }
 
-// By default, a scenario runs its first seeds twice, for about repeatedSteps steps, and then every 64th seed. Code that
-// depends on the order of a map diverges only in some runs, and the check of a small program has too few runs to show
-// that if only every 64th is repeated.
+// By default, a scenario runs its first seeds twice, for about repeatedSteps steps in total, and after that every 64th
+// seed. Code that depends on the order of a map diverges only in some runs, and the search of a small program has too
+// few runs to show that if only every 64th is repeated.
 const (
 	repeatedEvery = 64
 	repeatedSteps = 10_000
@@ -50,8 +51,9 @@ func (c Campaign) repeats(ran Ran) bool {
 	return ran.Index%repeatedEvery == 0 || uint64(ran.Index)*ran.Outcome.Steps < repeatedSteps
 }
 
-// repeat runs a seed again and compares the trace hashes. If only the second run blocks, its failure becomes the
-// outcome: how long a step takes is not determined by the seed, so this is not a divergence.
+// repeat runs a seed again and compares the trace hashes. If only the second run is aborted because a task blocks
+// outside the simulator, that failure becomes the outcome: how long a step takes in real time is not determined by the
+// seed, so this is not a divergence.
 func repeat(body Body, strategy Strategy, first Ran) (Outcome, *Divergence) {
 	second := body(strategy.New(first.Seed), false)
 	switch {

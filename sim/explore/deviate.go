@@ -9,9 +9,9 @@ import (
 // Buckets is the number of groups into which deviations divide choices.
 const Buckets = 1 << 12
 
-// Deviation changes a few answers of a schedule: every choice whose stream and number hash into Bucket gets the
-// answer Value, modulo its number of alternatives. A shrinker or fuzzer that changes one deviation changes only
-// that small part of the run.
+// Deviation changes a few decisions of a schedule. A choice is identified by its stream (a named sequence of choices)
+// and its number in that stream. Every choice whose identity hashes into Bucket gets the answer Value, modulo its
+// number of alternatives. A shrinker or fuzzer that changes one deviation changes only that small part of the run.
 type Deviation struct {
 	Bucket uint16 // below Buckets
 	Value  uint16

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// All choices are hashed into buckets, and a Deviation sets the answer to the choices of one bucket.
 func TestDeviationChangesOnlyItsBucket(t *testing.T) {
 	answers := func(chooser choice.Chooser) []int {
 		stream := choice.NewStream(choice.Pick, "n1")

@@ -30,24 +30,24 @@ type tally struct {
 	closed        bool // the scenario has failed, and gets no more runs
 	steps         uint64
 	virtual       time.Duration
-	reached       map[string]uint64
+	reached       map[string]uint64 // how often each coverage state was reached
 	faults        map[string]Fault
-	eventually    map[string]Eventual
-	highest       map[string]Highest
-	rare          map[string]Branch
-	siteFaults    map[string]Branch
-	unjudged      map[string]Unjudged
+	eventually    map[string]Eventual // the conditions that must eventually become true, by name
+	highest       map[string]Highest  // the largest value of each measured quantity, by name
+	rare          map[string]Branch   // the rare branches, by name
+	siteFaults    map[string]Branch   // the faults that are injected at single lines of code, by name
+	unjudged      map[string]Unjudged // the histories whose check ran out of time, by name
 	failures      []failing
-	diverged      *Divergence
+	diverged      *Divergence // the first seed that had two different traces, or nil
 
 	passed, failed, unrepeated, undecided, panicked int      // see Report
 	vacuous, undone, unreached, panics              []string // see Report
 }
 
-// failing is the earliest run that failed with a key, and the number of runs that did.
+// failing is the earliest run that failed with a key, and the number of runs that failed with that key.
 type failing struct {
 	Ran
-	variant string
+	variant string // what Campaign.Variant returns for the failure; different variants count as different keys
 	times   int
 }
 
@@ -139,6 +139,7 @@ func (d *dispatcher) newRun(scenario int) Ran {
 	return ran
 }
 
+// wantsRun reports whether a scenario gets another run. late says that the time of the campaign is over.
 func (d *dispatcher) wantsRun(t *tally, late bool) bool {
 	c := d.campaign
 	switch {

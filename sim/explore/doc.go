@@ -2,17 +2,17 @@
 //
 //	Scenario  a Body with a name; a Body is one run: choices in, an Outcome out
 //	Campaign  runs scenarios over many seeds, several at once; returns a Report for each scenario
-//	Demands   what the runs of a scenario must reach between them, and whether they did
+//	Demands   what the runs of a scenario must reach taken together, and whether they did
 //	Strategy  how a seed becomes choices; a search uses Random
 //	Found     a failing seed, run again with every choice recorded and the whole trace kept
 //	File      the failure file: small, readable, and the same bytes every time
 //	Shrinking reduces a failure until every remaining choice is needed for the same key to fail
 //	Replay    runs a file's choices again; the result is identical, the same failure with another trace,
 //	          another failure, or gone; ReplayNearby also tries similar schedules before it reports gone
-//	Moments   the steps at which the share of failing continuations jumps
-//	Closest   the passing run that differs least
+//	Moments   the steps that decide a failure: reruns that share the run up to there fail much more often
+//	Closest   the passing run that differs least from a failing run
 //	Exhaustive  every order of a small program's tasks; it reports whether all were tried
-//	Elsewhere the same seeds in another process (by a RerunRequest), to find what one process cannot show
+//	Elsewhere runs the same seeds in another process (by a RerunRequest), to find nondeterminism
 //
 // A seed determines its run as long as only the chooser makes decisions. The package verifies this: it runs a
 // sample of the seeds twice, and it reports a failure only after it was reproduced with the same key and trace.

@@ -41,9 +41,9 @@ type Exhausted struct {
 	Twins     int     // runs of a reduced search that turned out to be equivalent to an earlier one
 	Complete  bool    // every schedule was tried
 	Reduced   bool    // Exhaustive.Reduce was set
-	Covered   float64 // estimated share that was tried, assuming branches of equal size; 1 if Complete
+	Covered   float64 // estimated fraction of schedules tried, if all branches are of equal size; 1 if Complete
 	Deepest   int     // maximum number of decisions in a run
-	Unjudged  int     // runs with a history that was not judged in time
+	Unjudged  int     // runs with a history whose check did not finish in time
 	Found     *Found  // the first failure, which ended the search; nil if there was none
 }
 
@@ -76,6 +76,8 @@ func (e Exhaustive) Explore(ctx context.Context) (Exhausted, error) {
 	if err != nil || done.Found != nil || !t.wasAsked {
 		return done, err
 	}
+	// The body has asked how to treat pools, so it runs under the race detector. Search again with the pools left
+	// alone.
 	t = &tree{reduce: e.Reduce}
 	t.mode = settings.RacesLenient
 	lenient, err := e.search(ctx, t)
@@ -156,6 +158,7 @@ func (e Exhausted) String() string {
 	return fmt.Sprintf("%s, not complete: some %.2g %% of what there is", schedules, 100*e.Covered)
 }
 
+// counted returns a number with a noun, such as "1,200 schedules".
 func counted(n int, what string) string {
 	if n != 1 {
 		what += "s"

@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// world returns a scenario that runs program in one World. If t is not nil, the runs must be sequential, and
-// they reuse the memory of earlier ones.
+// world returns a scenario that runs program in one World. If t is not nil, the runs must be sequential, and they reuse
+// the memory of earlier runs.
 func world(t testing.TB, name string, program func(w *sim.World)) explore.Scenario {
 	var spare *sim.Spare
 	if t != nil {
@@ -114,6 +114,7 @@ func TestReductionLeavesOneOrderOfIndependentTasks(t *testing.T) {
 			Scenario: world(t, "steppers", steppers(steps, func(string) {})), Reduce: true,
 		})
 		assert.Equal(t, 1, done.Schedules, "%v", steps)
+		// Twins are runs that turned out to be equivalent to an earlier run.
 		assert.Less(t, done.Schedules+done.Twins, multinomial(steps)/2)
 		assert.True(t, done.Complete)
 	}

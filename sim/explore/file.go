@@ -34,8 +34,9 @@ type File struct {
 	Go        string `json:"go"`
 	Arch      string `json:"arch"`
 	Commit    string `json:"commit,omitempty"`
-	// Config has the settings that the run drew, which Choices determines. It also says which simulated machine,
-	// servers or incident a replay needs, and how often and at which lines the run has failed.
+	// Config has the settings that the run drew; they follow from Choices. It also says which version of the
+	// simulation, which servers or which recorded incident a replay needs, and how often and at which lines the run has
+	// failed.
 	Config map[string]string `json:"config,omitempty"`
 	// Choices holds every choice that did not get the default answer 0, one line per stream, as "number=answer"
 	// words.
@@ -45,18 +46,18 @@ type File struct {
 	// Unverified is the number of choices that are not known to be necessary, because shrinking reached a
 	// limit. It has no meaning for a failure that was not shrunk.
 	Unverified int `json:"unverified,omitempty"`
-	// Told describes what the choices decided, by key. It is for readers, and for reports about choices that a
-	// replay no longer asks for.
+	// Told has a description in words of each choice, by its key. It is for readers, and for reports about choices that
+	// a replay does not ask for.
 	Told map[string]string `json:"told,omitempty"`
 }
 
 // FileFailure is a Failure as it is stored in a file.
 type FileFailure struct {
 	Key       string `json:"key"`
-	Invariant bool   `json:"invariant"`
+	Invariant bool   `json:"invariant"` // the failure is a broken invariant
 	Function  string `json:"function,omitempty"`
 	Message   string `json:"message"`
-	Who       string `json:"who,omitempty"`
+	Who       string `json:"who,omitempty"` // the node or task that has failed
 	Step      uint64 `json:"step"`
 	At        string `json:"at"` // virtual time, as time.Duration prints it
 }

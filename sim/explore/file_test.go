@@ -77,7 +77,7 @@ func TestFileIsWrittenUnderTheNameOfItsScenario(t *testing.T) {
 	assert.Equal(t, sample(), back)
 }
 
-// A test that generates sequences of calls has scenario names as long as these.
+// The scenario names here are as long as the names of generated tests, which list a sequence of calls.
 func TestLongScenariosHaveDifferentShortNames(t *testing.T) {
 	folder, names := t.TempDir(), map[string]bool{}
 	for _, last := range []string{"Len", "Add", "Add;Len"} {

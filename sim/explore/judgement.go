@@ -12,8 +12,9 @@ type Judged struct {
 	Judgement  Judgement
 	Model      porcupine.Model
 	Operations []trace.Operation // in the order called
-	// Checked is the input of the check. It is Operations without the operations that did not happen; an operation
-	// without a response ends at its observed effect. Call is Called.Position of the operation.
+	// Checked is the input of the check. It is Operations without the operations that did not happen. An operation
+	// without a response ends when its effect was observed. The Call time of each element is the Called.Position of its
+	// operation.
 	Checked []porcupine.Operation
 }
 

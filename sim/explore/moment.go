@@ -12,9 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore/internal/steps"
 )
 
-// Moments finds the moments of a failing run that decided its outcome. It replays the run up to a step,
-// continues with fresh seeds from there, and counts how many of these continuations fail in the same way. Where
-// that share jumps, something was decided. The zero value is suited to interactive use.
+// Moments finds the moments of a failing run that decided its outcome. It replays the run up to a step, continues with
+// fresh seeds from there, and counts how many of these continuations fail in the same way. A step at which the failing
+// fraction jumps has decided the outcome. The zero value is suited to interactive use.
 type Moments struct {
 	Continuations int // the number of continuations from each step; zero: 20
 	Runs          int // maximum for the whole search; zero: 600
@@ -29,22 +29,22 @@ type Moment struct {
 	At            time.Duration // when it happened
 	Before, After int           // continuations that fail, from just before the step and from just after it
 	Of            int           // the number of continuations tried for each of Before and After
-	// Steps is 0 for a single step. Otherwise the share rises over this number of steps, from the time Since on, and
-	// Before is from before the first of them.
+	// Steps is 0 for a single step. Otherwise the failing fraction rises over this number of steps, from the time Since
+	// on, and Before is measured just before the first of these steps.
 	Steps uint64
 	Since time.Duration
 }
 
-// A step counts as decisive if the share of failing continuations rises there by at least minJump/jumpOf. A smaller
+// A step counts as decisive if the fraction of failing continuations rises there by at least minJump/jumpOf. A smaller
 // rise is chance, or a gradual change.
 const (
 	minJump = 2
 	jumpOf  = 5
 )
 
-// Decided returns, in order, the steps at which the share of failing continuations rises by two fifths or more.
-// Where it rises gradually, or a limit ends the search, a moment has several steps. It returns none if the run always
-// fails, or if it had more than one World (their steps have no common count).
+// Decided returns, in order, the steps at which the fraction of failing continuations rises by two fifths or more.
+// Where it rises gradually, or a limit ends the search, a moment has several steps. Decided returns no moments if the
+// run always fails, or if it had more than one World (each World numbers its steps separately).
 func (m Moments) Decided(ctx context.Context, body Body, file File, outcome Outcome) []Moment {
 	if m.Continuations <= 0 {
 		m.Continuations = 20

@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// armed is a run of 40 steps that each ask a question. It fails if step 10 gets one particular answer in twenty, and
-// step 30 then gets one particular answer in two.
+// armed is a run of 40 steps that each make a choice among 20 answers. Step 10 arms the failure with one answer in
+// twenty, and step 30 then triggers it with half of the answers.
 func armed(chooser choice.Chooser, keep bool) explore.Outcome {
 	follower, _ := chooser.(choice.Follower)
 	recorder := trace.NewRecorder(0)
@@ -44,6 +44,7 @@ func armed(chooser choice.Chooser, keep bool) explore.Outcome {
 	return o
 }
 
+// wentOff returns a failing run of armed, and its failure file.
 func wentOff(t *testing.T) (explore.File, explore.Outcome) {
 	t.Helper()
 	choices := explore.Choices{"pick n1#0/gun 9": 1, "pick n1#0/gun 29": 10}
@@ -52,6 +53,8 @@ func wentOff(t *testing.T) (explore.File, explore.Outcome) {
 	return explore.NewFile("armed", "random", 1, outcome, choices), outcome
 }
 
+// A moment is a step that has decided the failure. Before and After count the failing runs among the continuations with
+// new seeds from before and from after that step.
 func TestMomentsFindsTheStepsWhereTheFailureRateJumps(t *testing.T) {
 	file, outcome := wentOff(t)
 	moments := explore.Moments{Continuations: 200, Runs: 9000}.

@@ -79,18 +79,22 @@ func (a *Answer) try(next similarSchedule, f File, body Body) {
 
 // similarSchedule is a schedule that is similar to a recorded one.
 type similarSchedule struct {
-	what    string
+	what    string // how it differs from the recorded schedule, for the report
 	chooser func() choice.Chooser
 }
 
-// maxSingleChanges is the maximum number of recorded choices for which changes of single streams and choices are tried
-// first. A failure that was not shrunk has more choices, and changing a single choice then makes little difference.
+// maxSingleChanges is the maximum number of recorded choices for which changes to a single stream or a single choice
+// are tried before other seeds. A failure that was not shrunk has more choices, and changing a single choice then makes
+// little difference.
 const maxSingleChanges = 64
 
-// similarSchedules yields schedules similar to the recorded one, the most similar first. It shifts the numbers of all
-// choices, or of the choices of one stream; changes the drawn settings that do not fit the file; leaves out one choice;
-// runs the original seed; and keeps the recorded choices while other seeds decide the rest. Each schedule is created on
-// demand, because it is as large as the failure.
+// similarSchedules yields schedules similar to the recorded one, the most similar first. Choices are numbered within
+// their stream, which is a sequence of choices about one subject, such as the delays of one task. unfit has the
+// randomly drawn settings that the file lacks, or has with other values.
+//
+// The schedules shift the numbers of all choices, or of the choices of one stream; change a setting of unfit; leave out
+// one choice; run the original seed; and keep the recorded choices while other seeds decide the rest. Each schedule is
+// created on demand, because it is as large as the failure.
 func similarSchedules(f File, unfit []draw) iter.Seq[similarSchedule] {
 	all := []iter.Seq[similarSchedule]{allShifted(f), redrawn(f, unfit), streamsShifted(f), withoutOne(f), reseeded(f)}
 	if len(f.Choices) > maxSingleChanges {
@@ -139,6 +143,7 @@ func streamsShifted(f File) iter.Seq[similarSchedule] {
 	}
 }
 
+// withoutOne yields, for each recorded choice, the schedule without that choice.
 func withoutOne(f File) iter.Seq[similarSchedule] {
 	return func(yield func(similarSchedule) bool) {
 		for _, key := range shrink.Keys(f.Choices) {

@@ -15,14 +15,16 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// earlier returns the body armed (see moment_test.go), with a number of extra choices before its first choice. A
-// negative number removes choices.
+// earlier returns a variant of armed, a test body that fails if two particular choices have certain answers (see
+// moment_test.go). The variant behaves as if an edit had added more choices before the first choice. A negative number
+// removes choices.
 func earlier(more int) explore.Body {
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
 		return armed(renumbered{chooser, more}, keep)
 	}
 }
 
+// renumbered is a chooser that adds by to the number of each choice.
 type renumbered struct {
 	choice.Chooser
 	by int
@@ -37,7 +39,7 @@ func (r renumbered) Choose(c choice.Choice) int {
 }
 
 func TestAFailureWithRenumberedChoicesIsFoundInASimilarSchedule(t *testing.T) {
-	file, _ := wentOff(t)
+	file, _ := wentOff(t) // a failure file of armed
 	for _, by := range []int{1, -1, 2, -2} {
 		answer, err := explore.ReplayNearby(context.Background(), file, earlier(by), 50)
 		require.NoError(t, err)

@@ -23,9 +23,9 @@ type RerunRequest struct {
 	Scenario string   `json:"scenario"`
 	Strategy string   `json:"strategy"`
 	Seeds    []uint64 `json:"seeds"`
-	Keep     bool     `json:"keep"` // also return the events
-	Answer   string   `json:"answer"`
-	// CryptoSeeds, if set, has a seed of crypto/rand for each run. The control runs that diagnose nondeterminism use
+	Keep     bool     `json:"keep"`   // also return the events
+	Answer   string   `json:"answer"` // the path of the file for the answers
+	// CryptoSeeds, if set, has a seed of crypto/rand for each run. The control runs that diagnose nondeterminism set
 	// it.
 	CryptoSeeds []uint64 `json:"crypto_seeds,omitempty"`
 }
@@ -86,10 +86,10 @@ func (r RerunRequest) Serve(body Body) error {
 	return nil
 }
 
-// Elsewhere compares the traces of a scenario's seeds between this process and a new one, which runs the same
-// binary with args, on one core (or on several, if this process has only one) and with a busy garbage
-// collector. With args, the binary must call RerunRequested and serve the scenario. Elsewhere returns the first
-// divergence, or nil.
+// Elsewhere compares the traces of a scenario's seeds between this process and a new process. The new process runs the
+// same binary with args, on one core (or on several, if this process has only one) and with a busy garbage collector.
+// With args, the binary must call RerunRequested and serve the scenario. Elsewhere returns the first divergence, or
+// nil.
 func Elsewhere(ctx context.Context, args []string, s Scenario, strategy Strategy, seeds []uint64) (
 	*Divergence, error,
 ) {

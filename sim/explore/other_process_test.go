@@ -31,7 +31,7 @@ func TestTheFirstDifferenceOfTracesIgnoresLogLines(t *testing.T) {
 	}
 }
 
-func TestTheOtherRuntimeHasAnotherNumberOfCores(t *testing.T) {
+func TestOtherRuntimeChangesGOMAXPROCS(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	for ours, theirs := range map[int]string{1: "GOMAXPROCS=4", 4: "GOMAXPROCS=1"} {
 		runtime.GOMAXPROCS(ours)
@@ -39,8 +39,9 @@ func TestTheOtherRuntimeHasAnotherNumberOfCores(t *testing.T) {
 	}
 }
 
-// The test starts itself again, and then serves the request.
-func TestAnotherProcessShowsWhatDependsOnTheProcess(t *testing.T) {
+// The test starts its own binary again. In that second process, the same test serves the request to repeat the runs.
+// The "salted" scenario depends on GOMAXPROCS, which differs between the two processes.
+func TestARerunInAnotherProcessDetectsDependenceOnGOMAXPROCS(t *testing.T) {
 	request, isOther, err := explore.RerunRequested()
 	require.NoError(t, err)
 	bodies := map[string]explore.Body{

@@ -13,8 +13,8 @@ type Outcome struct {
 	Hash    uint64        // the trace's hash: identifies the run, for one binary on one architecture
 	Steps   uint64        // scheduling decisions
 	Virtual time.Duration // duration of the run on its own clock
-	// NonDefault is the number of non-default choices, if the body knows it. Of several runs that fail in the same way,
-	// a campaign with Collect reports the one with the fewest.
+	// NonDefault is the number of non-default choices, if the Body that made the run knows it. Of several runs that
+	// fail in the same way, a campaign with Collect reports the run with the fewest.
 	NonDefault int
 	// Go is the Go release that has built the program, if the run took place in other processes. Such a run may depend
 	// on that release, on the CPU, and on the settings whose names begin with "server ".
@@ -26,13 +26,13 @@ type Outcome struct {
 	Rare     []Branch  // points at which rare branches may be taken, by name
 	Unknown  []string  // checks that ran out of time, and so neither held nor failed
 	Vacuous  []string  // describes the checks that had nothing to judge
-	Undone   []string  // see sim.Unchecked; empty after a failure
-	Panics   []string  // see sim.Unchecked; empty after a failure
-	Random   bool      // see sim.Unchecked; false after a failure
-	SharedAt string    // see sim.Unchecked; empty after a failure
+	Undone   []string  // workloads that have not returned; empty after a failure
+	Panics   []string  // tasks stopped in a deferred call during a panic; empty after a failure
+	Random   bool      // a node has called Env.Rand; false after a failure
+	SharedAt string    // the line at which test code first shared memory unsynchronized; empty after a failure
 
-	Unreached  []string    // see sim.Unchecked; empty after a failure
-	SiteFaults []Branch    // faults at call sites: asked if they were possible, and taken if they were injected
+	Unreached  []string    // calls of After and Inject that were never due; empty after a failure
+	SiteFaults []Branch    // faults at single lines of code: Asked if possible there, Taken if injected
 	Eventually []Eventual  // conditions that must eventually become true, in the order of their first check
 	Watermarks []Watermark // by name
 
@@ -56,8 +56,8 @@ type Failure struct {
 	Kind string
 	// Subtest is the full name of the subtest that has failed, or empty. This package only passes it on.
 	Subtest string
-	// Function contains the assertion or panic. Editing a file moves its lines but seldom its functions, so two
-	// failures in one function are considered the same.
+	// Function is the function that contains the assertion or panic. Editing a file moves its lines but seldom its
+	// functions, so two failures in one function are considered the same.
 	Function string
 	Message  string
 	Who      string // node, or node/task, or empty

@@ -8,7 +8,7 @@ import (
 
 // Branch counts the runs that asked whether to take a rare branch (core.Env.Rare), and those that took it.
 type Branch struct {
-	Point        string
+	Point        string // the name of the branch
 	Asked, Taken uint64
 }
 
@@ -72,8 +72,9 @@ func DescribeRare(reports []Report, points []string) string {
 	return "rare branches, in runs that took them of those that asked\n" + list.String()
 }
 
-// DescribeSiteFaults lists the call sites that runs of a suite have visited, and at which none was delayed, refused or
-// overtaken. It is empty if no run has had site faults turned on.
+// DescribeSiteFaults describes the faults that the simulator injects at call sites, such as delaying or refusing a
+// call. It counts the faults that runs of a suite have injected, and lists the faults that were possible but never
+// injected. It is empty if no run has had such faults turned on.
 func DescribeSiteFaults(reports []Report) string {
 	var lists [][]Branch
 	for _, r := range reports {

@@ -18,16 +18,18 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// shared is what the tasks of a generated program share, in the ways that a reduced search allows.
+// shared is the state that the tasks of a generated program share. They access it only under locks and by signals, as a
+// reduced search requires. A reduced search (Exhaustive.Reduce) skips schedules that only reorder independent steps.
 type shared struct {
 	locks   []sync.Locker
 	values  []int // each guarded by its lock
 	signals []core.Signal
-	letters []int // messages to the tasks; each is handed over by its signal
-	seen    [][]int
-	noted   []string
+	letters []int    // messages to the tasks; each is handed over by its signal
+	seen    [][]int  // by task: the values that it has read
+	noted   []string // the tasks that have called Env.Note, in order
 }
 
+// said is a core.Event that is only a text.
 type said string
 
 func (s said) AppendText(b []byte) []byte { return append(b, s...) }
@@ -52,7 +54,8 @@ func (s *shared) prepare(env core.Env) {
 	}
 }
 
-// operations are the parts of a generated program. Each changes the state in a way that shows the order.
+// operations are the parts of a generated program. Most change the state in a way that shows the order. me is the index
+// of the task, and at is the position of the operation in that task.
 var operations = []func(s *shared, env core.Env, me, at int){
 	func(s *shared, env core.Env, me, at int) { // one step under a lock
 		s.locks[at%2].Lock()
@@ -101,7 +104,8 @@ var operations = []func(s *shared, env core.Env, me, at int){
 	func(s *shared, env core.Env, me, at int) { env.Yield("idle") },
 }
 
-// drawn returns the run of a generated program. It adds the final state, even the state of a deadlock, to ends.
+// drawn returns the Body that runs a generated program, in which each task is a list of indexes into operations. It
+// adds the final state, even the state of a deadlock, to ends.
 func drawn(program [][]int, spare *sim.Spare, ends map[string]bool) Body {
 	return func(chooser choice.Chooser, _ bool) Outcome {
 		w := sim.NewWorld(sim.Config{Chooser: chooser, Stalls: sim.Quiet(), Spare: spare})
@@ -140,7 +144,7 @@ func bothWays(t require.TestingT, program [][]int, spare *sim.Spare) (plain, red
 		if !done.Complete {
 			return 0, 0
 		}
-		runs[i] = done.Schedules + done.Twins
+		runs[i] = done.Schedules + done.Twins // a twin is a run that is equivalent to an earlier run
 		require.True(t, reduce || done.Twins == 0)
 	}
 	require.Equal(t, slices.Sorted(maps.Keys(ends[0])), slices.Sorted(maps.Keys(ends[1])), "%v", program)

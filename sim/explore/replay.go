@@ -11,8 +11,8 @@ type Answer struct {
 	Verdict Verdict
 	Outcome Outcome // with trace and logs
 	Asked   uint64  // number of choices that the run asked for
-	// NeverAsked lists recorded choices that the run did not ask for: what they decided no longer exists, or no
-	// longer happens.
+	// NeverAsked lists recorded choices that the run did not ask for, because the code has changed so that the run does
+	// not reach them.
 	NeverAsked []string
 	// OutOfRange lists recorded choices that now have too few alternatives for the recorded answer.
 	OutOfRange []string
@@ -22,13 +22,14 @@ type Answer struct {
 	Nearby string
 	Tried  int // number of similar schedules that were tried
 	// Failed is the number of similar schedules that had another failure, or a failure that did not repeat. Undecided
-	// is the number with Outcome.Unknown. Other is the first failure among them, or nil if that did not repeat.
+	// is the number whose outcome has Unknown set. Other is the first failure of the schedules in Failed, or nil if
+	// that failure did not repeat.
 	Failed, Undecided int
 	Other             *Found
 	// Platform has a sentence for each way in which the CPU, the Go release or a server differs from the file's.
 	Platform []string
 
-	unfit []draw // the replay's draws whose settings the file lacks, or has with other values
+	unfit []draw // the settings that the replay drew and that the file lacks, or has with other values
 }
 
 // Followed reports whether the replay has made all recorded choices, with the recorded settings and on the recorded
@@ -46,7 +47,7 @@ const (
 	SameFailure                 // the same failure with another trace: the code has changed, the bug is still there
 	Nearby                      // the recorded choices pass, but similar ones fail in the same way
 	OtherFailure                // the replay fails with another key, or was not judged in time
-	Gone                        // see Answer.Followed and Answer.Failed
+	Gone                        // the replay passes; see also Answer.Followed and Answer.Failed
 )
 
 func (v Verdict) String() string {
@@ -68,7 +69,8 @@ func Replay(f File, body Body) (Answer, error) {
 	return replayRace(f, body, answer)
 }
 
-// replayOnce asks fallback what the file has not recorded. A nil fallback gives the default answers.
+// replayOnce replays the file once. fallback makes the choices that the file has not recorded; if it is nil, they get
+// their defaults.
 func replayOnce(f File, body Body, fallback choice.Chooser) (Answer, error) {
 	want, err := f.hash()
 	if err != nil {

@@ -24,10 +24,10 @@ type drawWatcher struct {
 	*choice.Replayer
 	file  File
 	draws []draw
-	// due is the number of draws, from the first, that the recorded run certainly reached. It may have failed before it
-	// made the later draws.
+	// due is the number of leading entries of draws that the recorded run certainly reached. It may have failed before
+	// it made the later draws.
 	due   int
-	began bool // The run has asked for more than its configuration.
+	began bool // The run has made its first choice that is not about its configuration.
 }
 
 // Replays of Go tests run in another process, which needs a choice.Schedule.
@@ -56,7 +56,8 @@ func (w *drawWatcher) Choose(c choice.Choice) int {
 // address matches a pointer or a function as package fmt prints it, which differs from build to build.
 var address = regexp.MustCompile(`0x[0-9a-f]{5,}`)
 
-// unfit returns the draws whose settings the file lacks, or has with another value than the run.
+// unfit returns the draws whose settings the file lacks, or has with another value than now, the settings of the
+// replay. A different version of the simulator counts as such a draw, too.
 func (w *drawWatcher) unfit(now []Setting) (unfit []draw) {
 	for _, d := range w.draws[:w.due] {
 		recorded, isRecorded := w.file.Config[d.setting]

@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// recorded returns a failure file of the scenario rare, in which a toy throws three dice with six faces, and fails if
+// all show the same non-zero face. The tests replay it with other toys, which stand for changed code.
 func recorded(t *testing.T) explore.File {
 	t.Helper()
 	return campaign(t, explore.Campaign{Scenarios: []explore.Scenario{rare}, Seeds: 5000})[0].Found[0].File
@@ -29,7 +31,7 @@ func TestReplayUnderTheSameCodeIsIdentical(t *testing.T) {
 	assert.Equal(t, "replayed: identical", answer.Explain(f))
 }
 
-func TestReplayNamesTheSameFailureByAnotherTrace(t *testing.T) {
+func TestReplayRecognizesTheSameFailureWithAnotherTrace(t *testing.T) {
 	f := recorded(t)
 	answer := replay(t, f, toy{dice: 3, faces: 6, salt: func() int { return 1 }})
 	assert.Equal(t, explore.SameFailure, answer.Verdict)
@@ -46,7 +48,7 @@ func TestReplayNamesChoicesThatWereNeverAsked(t *testing.T) {
 	assert.Contains(t, answer.Explain(f), "\n    fault die2 0: +2s the third die shows 3")
 }
 
-func TestReplayOfWhatWasFixedIsGone(t *testing.T) {
+func TestReplayReportsAFixedFailureAsGone(t *testing.T) {
 	f := recorded(t)
 	answer := replay(t, f, toy{dice: 4, faces: 6})
 	assert.Equal(t, explore.Gone, answer.Verdict)

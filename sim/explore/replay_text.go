@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Explain describes the answer to a person who has just replayed f.
+// Explain describes the result of a replay to a person who has just replayed f.
 func (a Answer) Explain(f File) string {
 	var b strings.Builder
 	b.WriteString("replayed: " + a.Summary())
@@ -41,7 +41,8 @@ func (a Answer) Explain(f File) string {
 	return b.String()
 }
 
-// Summary returns the verdict in a few words. It says "gone" only if the run has followed the file.
+// Summary returns the verdict in a few words. It says "gone" only if the replay has made all recorded choices, with the
+// recorded settings and on the recorded platform.
 func (a Answer) Summary() string {
 	if a.Verdict == Gone && len(a.Platform) > 0 {
 		return "cannot tell: the file is from another processor, Go or server"

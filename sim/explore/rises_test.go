@@ -6,9 +6,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A continuation replays a failing run up to a step, and draws the remaining choices anew. A step after which many more
+// continuations fail is a moment that decides the failure.
 func TestRisesFindsTheStepsWhereTheFailureRateJumps(t *testing.T) {
 	for name, c := range map[string]struct {
-		failing []int // failing continuations out of 20, after each step; -1: not known
+		failing []int // failing continuations out of 20, after each step; -1: no time was left to measure it
 		want    []Moment
 	}{
 		"always":    {[]int{20, 20, 20}, nil},

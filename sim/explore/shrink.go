@@ -17,8 +17,8 @@ type Shrinking struct {
 	// For limits the time, measured by Now. Zero means 10 s, or no limit if Runs is set. A run that has started
 	// is finished.
 	For time.Duration
-	// MinRuns is the number of runs that are made even after For has passed, within twelve times For, so that a busy
-	// machine shrinks a failure as far as an idle machine does.
+	// MinRuns is the number of runs that are made even after For has passed, so that a busy machine shrinks a failure
+	// as far as an idle machine does. It extends the time to at most twelve times For.
 	MinRuns int
 	// CPU, if set, returns the CPU time used so far. MinRuns then extends the time limit only until shrinking has used
 	// as much CPU time as For.
@@ -77,24 +77,25 @@ type Flip struct {
 // in another way.
 func (s Shrunk) Complete() bool { return len(s.Flips) == len(s.File.Choices) }
 
-// Shrink searches for a smaller failure with the same key. It replaces choices by the default: in a long run first
-// all but the last ones, then whole kinds of choices, beginning with configuration and faults, then streams, then
-// single choices. Then it tries smaller answers for the remaining choices. A change is kept if the run still fails
-// with that key. If the delays of a failure cannot be removed, Shrink searches for it in new runs with few or none.
+// Shrink searches for a smaller failure with the same key. It replaces choices by the default: in a long run first all
+// but the last choices, then whole kinds of choices, beginning with configuration and faults, then streams of choices
+// (see choice.Stream), then single choices. Then it tries smaller answers for the remaining choices. A change is kept
+// if the run still fails with that key. If the delays of a failure cannot be removed, Shrink searches for the failure
+// in new runs with few delays or none.
 //
-// At the end, it tries simpler failures with the same key: a single answer, as late as possible, in a run with
-// otherwise default choices (if many choices are left, this is also tried before single ones are removed); the
-// same failure with other random numbers; one long wait instead of two. When ctx ends, Shrink returns the best
-// result so far.
+// At the end, it tries three simpler forms of the failure: a run with a single non-default answer, as late as possible;
+// a run with other random numbers; and one long wait instead of two. If many choices are left, the first form is also
+// tried before single choices are removed. When ctx ends, Shrink returns the best result so far.
 //
-// Shrink replays the reduced failure from its file before it returns. An error means that the reduced failure,
-// or the original, could not be reproduced: then something other than the chooser makes decisions.
+// Shrink replays the reduced failure from its file before it returns. An error means that the reduced failure, or the
+// original, could not be reproduced: then something other than the chooser makes decisions.
 func (s Shrinking) Shrink(ctx context.Context, body Body, original File) (Shrunk, error) {
 	if original.Choices == nil {
 		return Shrunk{}, fmt.Errorf("shrink %s: %w", original.Scenario, errNoChoices)
 	}
 	s.setDefaults()
 	began, cpuBefore := s.Now(), s.CPU()
+	// With a factor of 2, isSpent reports whether half of the budget is spent.
 	isSpent := func(runs int, factor time.Duration) bool {
 		return ctx.Err() != nil || s.isSpent(runs*int(factor), s.Now().Sub(began)*factor, (s.CPU()-cpuBefore)*factor)
 	}

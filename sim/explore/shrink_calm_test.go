@@ -29,7 +29,7 @@ func crashInAWindow() explore.Body {
 	}
 }
 
-func TestAFailureWithFaultsIsLookedForInRunsWithoutDelays(t *testing.T) {
+func TestShrinkingSearchesRunsWithoutDelaysForAFailureWithFaults(t *testing.T) {
 	body := crashInAWindow()
 	search := explore.Campaign{Scenarios: []explore.Scenario{{Name: "window", Body: body}}, Seeds: 1000}
 	found := campaign(t, search)[0].Found[0]
@@ -42,7 +42,7 @@ func TestAFailureWithFaultsIsLookedForInRunsWithoutDelays(t *testing.T) {
 
 func TestAFailureThatNeedsManyFaultsIsReplacedByASmallerOne(t *testing.T) {
 	const many = 20
-	// The run fails if all episodes have one particular time, or if the first episode has any of several other times.
+	// The run fails if all 20 crashes are at time 1, or if the first crash is at time 90 or later.
 	body := func(chooser choice.Chooser, _ bool) (o explore.Outcome) {
 		stream, times := choice.NewStream(choice.Fault, "nemesis/crash/when"), make([]int, many)
 		for i := range times {
@@ -63,8 +63,9 @@ func TestAFailureThatNeedsManyFaultsIsReplacedByASmallerOne(t *testing.T) {
 	require.Len(t, shrunk.File.Choices, 1)
 }
 
-func TestAFailureWithoutFaultsIsLookedForInRunsWithOnlyStalls(t *testing.T) {
-	// The run fails if a task is late, in one of 32 states. Each latency changes which state that is.
+func TestShrinkingSearchesRunsWithOnlyStallsForAFailureWithoutFaults(t *testing.T) {
+	// The run fails if a task is stalled (delayed) in one particular state out of 32. Each delay of a message changes
+	// the state.
 	body := func(chooser choice.Chooser, _ bool) (o explore.Outcome) {
 		late := choice.NewStream(choice.Stall, "a/work").Ask(chooser, 1000, nil)
 		delays := choice.NewStream(choice.Delay, "a>b")

@@ -11,8 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// coincidence fails in step 390 if the answers before it fit by chance. Removing any of its choices changes the rest of
-// the run, just as removing a delay shifts everything after it. One choice alone is never enough.
+// coincidence returns a body that fails in step 390 if its earlier choices happen to fit. Removing any of its choices
+// changes the rest of the run, just as removing a delay shifts everything after it. One choice alone is never enough.
+// If stepped is false, the body does not tell the chooser where its steps end, so shrinking cannot tell which choices
+// are near the failure.
 func coincidence(stepped bool) explore.Body {
 	return func(chooser choice.Chooser, _ bool) explore.Outcome {
 		follower, follows := chooser.(choice.Follower)

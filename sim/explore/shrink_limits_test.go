@@ -7,7 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestShrinkingGetsItsRunsOnABusyMachine(t *testing.T) {
+// If shrinking has had fewer than MinRuns runs and little CPU time, it may last up to 12 times For. The arguments of
+// isSpent are the number of runs, the real time and the CPU time.
+func TestShrinkingGetsMoreTimeOnABusyMachine(t *testing.T) {
 	s := Shrinking{For: 10 * time.Second, MinRuns: 100}
 	require.False(t, s.isSpent(5000, 9*time.Second, time.Minute))
 	require.False(t, s.isSpent(99, time.Minute, 9*time.Second))

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// tardy fails when the delays of a job's task add up to tolerated. Delays longer than limit do not count. The job is
-// named by a random number.
+// tardy returns a test body that fails when the delays of a job's task add up to at least tolerated. Delays longer than
+// limit do not count. The job is named by a random number.
 func tardy(tolerated, limit int) explore.Body {
 	return func(chooser choice.Chooser, _ bool) explore.Outcome {
 		job := choice.NewStream(choice.Seed, "g1#0").Ask(chooser, 100, nil)
@@ -34,7 +34,8 @@ func tardy(tolerated, limit int) explore.Body {
 	}
 }
 
-// shrunkFrom shrinks a run of tardy in which job 7 was a little late again and again.
+// shrunkFrom shrinks a failing run of body, which is based on tardy. In that run, the task of job 7 has as many delays
+// of length 1 as tolerated says.
 func shrunkFrom(t *testing.T, tolerated int, body explore.Body) explore.Shrunk {
 	t.Helper()
 	choices := explore.Choices{"seed g1#0 0": 7}
@@ -51,8 +52,8 @@ func shrunkFrom(t *testing.T, tolerated int, body explore.Body) explore.Shrunk {
 	return shrunk
 }
 
-// The last moment at which a task can be late is not among the delays of the original run.
-// Shrinking finds that this single delay is enough for the failure.
+// The failure blames the task g1/last, which the original run does not delay at all. Shrinking finds that a single long
+// delay of that task is enough for the failure.
 func TestShrinkingTriesWhetherOneLateTaskIsAll(t *testing.T) {
 	body := func(chooser choice.Chooser, keep bool) explore.Outcome {
 		o := tardy(4, 1)(chooser, keep)
@@ -94,7 +95,7 @@ func TestShrinkingTriesOneLateTaskBeforeSingleChoices(t *testing.T) {
 	assert.True(t, shrunk.Complete())
 }
 
-// Shrinking replaces several short delays by one long delay.
+// Shrinking replaces several short delays by fewer long delays.
 func TestShrinkingHasOneLongWaitStandForSeveral(t *testing.T) {
 	choices := shrunkFrom(t, 6, tardy(6, 4)).File.Choices
 	late := 0

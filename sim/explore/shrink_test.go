@@ -16,11 +16,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// planted is a system that asks many questions and fails if certain ones get at least certain answers.
+// planted is a system with a planted bug. It makes many choices, and fails if each choice in needs gets at least the
+// answer given there.
 type planted struct {
 	needs  explore.Choices
-	rounds int
-	log    func()
+	rounds int    // the number of choices in each stream
+	log    func() // called at the start of each run; may be nil
 }
 
 var plantedKinds = []choice.Kind{
@@ -63,6 +64,7 @@ func (p planted) failing(t require.TestingT) explore.File {
 	return explore.NewFile("planted", "random", 9, outcome, recorder.Answers())
 }
 
+// loudest is a chooser that always picks the largest answer.
 type loudest struct{}
 
 func (loudest) Choose(c choice.Choice) int { return c.Alternatives - 1 }
@@ -85,6 +87,7 @@ func TestShrinkingLeavesWhatIsNeededAndNothingElse(t *testing.T) {
 		}
 		require.Equal(t, p.needs, shrunk[0].File.Choices)
 		require.True(t, shrunk[0].Complete())
+		// A flip is the result of the run without one of the remaining choices.
 		for key, flip := range shrunk[0].Flips {
 			require.Equal(t, len(p.needs) > 1, flip.Passes, key)
 			if len(p.needs) == 1 {

@@ -14,7 +14,8 @@ import (
 // What a step touched is known when the next decision is requested. Until then, and if further steps ran
 // without a decision, it is overestimated, so that the search tries more, not less.
 
-// nextReduced implements Next for a reduced search.
+// nextReduced implements Next for a search that skips equivalent orders. It returns the index of the ready task that
+// runs next. touched has what was accessed since the previous call.
 func (t *tree) nextReduced(ready []choice.Ready, touched choice.Touched) int {
 	if t.redundant {
 		return 0
@@ -49,8 +50,8 @@ func (t *tree) nextReduced(ready []choice.Ready, touched choice.Touched) int {
 	return d.taken
 }
 
-// decide adds a decision to the path. It returns false if every ready task sleeps: all continuations were
-// tried.
+// decide adds a decision to the path. It returns false if every ready task is in the sleep set, which means that all
+// continuations were tried.
 func (t *tree) decide(ready []choice.Ready) bool {
 	d := decision{ready: len(ready), taken: -1, steps: t.reusedSteps()}
 	for i, task := range ready {

@@ -12,7 +12,7 @@ type Strategy struct {
 	New  func(seed uint64) choice.Chooser
 }
 
-// Random makes each choice by itself, from the seed.
+// Random draws each choice independently, from the seed.
 var Random = Strategy{Name: "random", New: func(seed uint64) choice.Chooser { return choice.NewSeeded(seed) }}
 
 // StrategyNamed returns the strategy with that name. Only Random can be selected by its name.

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// twice has a bug that needs two rare orders of its tasks.
+// twice is a program with a bug that needs two rare orders of its tasks.
 func twice(w *sim.World) {
 	n := w.AddNode("n", nil)
 	seen := ""
@@ -33,7 +33,8 @@ func twice(w *sim.World) {
 	}
 }
 
-func findTwice(t *testing.T, base uint64, seeds, parallel int) explore.Found {
+// findBug searches for the bug of the function twice, and returns its only failure.
+func findBug(t *testing.T, base uint64, seeds, parallel int) explore.Found {
 	t.Helper()
 	r := campaign(t, explore.Campaign{
 		Scenarios: []explore.Scenario{plainWorld("twice", twice)}, Base: base, Seeds: seeds, Parallel: parallel,
@@ -45,14 +46,14 @@ func findTwice(t *testing.T, base uint64, seeds, parallel int) explore.Found {
 }
 
 func TestASeedDeterminesTheOrderOfTasks(t *testing.T) {
-	first := findTwice(t, 5, 5000, 1)
+	first := findBug(t, 5, 5000, 1)
 	assert.Equal(t, "random", first.File.Strategy)
-	assert.Equal(t, first.File, findTwice(t, 5, 5000, 4).File, "however many runs at once")
-	assert.Equal(t, first.File, findTwice(t, first.Seed, 1, 1).File, "a failing seed is a base that fails at once")
+	assert.Equal(t, first.File, findBug(t, 5, 5000, 4).File, "however many runs at once")
+	assert.Equal(t, first.File, findBug(t, first.Seed, 1, 1).File, "a failing seed is a base that fails at once")
 }
 
 func TestAFailureFileReplaysWhateverItsStrategy(t *testing.T) {
-	file := findTwice(t, 5, 5000, 1).File
+	file := findBug(t, 5, 5000, 1).File
 	for _, file.Strategy = range []string{"random", "pct", "portfolio/pos", "guided/mutant (seed 1; pick by seed 2)"} {
 		path, err := file.Write(t.TempDir())
 		require.NoError(t, err)
@@ -65,7 +66,7 @@ func TestAFailureFileReplaysWhateverItsStrategy(t *testing.T) {
 	}
 }
 
-// plainWorld is like world, for concurrent runs.
+// plainWorld is like the helper world, but reuses no memory between runs, so they may be concurrent.
 func plainWorld(name string, program func(w *sim.World)) explore.Scenario {
 	return explore.Scenario{Name: name, Body: func(chooser choice.Chooser, keep bool) explore.Outcome {
 		return world(nil, name, program).Body(chooser, keep)

@@ -20,6 +20,8 @@ func TestResultsAreShownInWords(t *testing.T) {
 	}
 }
 
+// The summary of a replay says "gone" only if the run has used all choices of the failure file: none was left unasked
+// or was out of range.
 func TestAFailureIsGoneOnlyIfTheReplayFollowedItsFile(t *testing.T) {
 	const cannotTell = "cannot tell: the file is of an earlier version, or no longer fits the code"
 	keys := []string{"fault disk 1"}

@@ -12,8 +12,8 @@ import (
 // toy throws dice by recorded choices, and fails when all show the same non-zero face. It has no World, because
 // explore must not need one.
 type toy struct {
-	dice, faces int
-	salt        func() int // an influence from outside the chooser; nil: none
+	dice, faces int        // the number of dice, and of faces of each die
+	salt        func() int // a source of nondeterminism that bypasses the chooser; nil: none
 }
 
 func (d toy) body(chooser choice.Chooser, keep bool) explore.Outcome {

@@ -15,23 +15,23 @@ type tree struct {
 	depth    int        // number of decisions of path that this run has made
 	diverged bool       // this run did not follow path, so the body is not deterministic
 
-	reduce    bool
-	asleep    []step // steps that need not be tried now
+	reduce    bool   // whether to skip equivalent orders, by partial-order reduction with sleep sets
+	asleep    []step // the sleep set: steps that need not be tried now
 	latest    int    // index of the decision whose step is running, or -1
 	redundant bool   // this run differs from an earlier one only in an order that does not matter
 }
 
 // decision is a moment at which two or more tasks were ready.
 type decision struct {
-	ready int
-	taken int
+	ready int    // the number of ready tasks
+	taken int    // the index of the task that the current path runs
 	steps []step // the next steps of the ready tasks, in their order; only in a reduced search
 }
 
 // step is the next step of a task.
 type step struct {
-	stream  uint64
-	touched choice.Touched // choice.Everything until the step has run
+	stream  uint64         // identifies the task
+	touched choice.Touched // what the step accesses; choice.Everything until the step has run
 	skip    bool           // the step was in the sleep set when the decision was reached
 }
 

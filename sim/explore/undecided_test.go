@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A replay is unjudged if the check of a history ran out of time. Its failure then has a key with the prefix
+// unjudgedKey.
 func TestAReplayIsUnjudgedOnlyIfNothingElseFailed(t *testing.T) {
 	require.False(t, Answer{}.Unjudged())
 	for key, want := range map[string]bool{unjudgedKey + "the register": true, "the register": false} {

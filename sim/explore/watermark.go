@@ -17,7 +17,7 @@ type Watermark struct {
 type Highest struct {
 	Watermark
 	Seed  uint64
-	Index int // of the run, from 0
+	Index int // the index of that run, from 0
 }
 
 // exceeds reports whether h replaces other: the larger value wins, and among equal values the earlier run.

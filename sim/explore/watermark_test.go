@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// A watermark is the highest value that a named quantity has reached, with the first seed that reached it. Here each
+// run throws one die with 20 faces, and reports the face as its watermark.
 func TestWatermarkIsTheHighestOfAllRunsAndItsEarliestSeed(t *testing.T) {
 	scenario := explore.Scenario{Name: "toys/many", Body: toy{dice: 1, faces: 20}.body}
 	highest, seed := -1, uint64(0)

@@ -56,8 +56,8 @@ func (r *runner) build(ctx context.Context, t target, overlay, binary string) er
 	return nil
 }
 
-// vet runs go vet on the packages that the mutant changes: checks need not find a mistake that go test reports
-// itself.
+// vet runs go vet on the packages that the mutant changes. A mutant that fails go vet is useless, because go test
+// reports that mistake before any test runs.
 func (r *runner) vet(ctx context.Context, m Mutant, overlay string) error {
 	if output, err := r.vetAll(ctx, overlay, m); err != nil {
 		return fmt.Errorf("%w: %s", errDoesNotVet, excerpt(output))

@@ -20,7 +20,7 @@ import (
 func (r *runner) judgeByTest(ctx context.Context, result *Result, binary program) error {
 	m := result.Mutant
 	check := m.Test.Package + " " + m.Test.Name
-	if !r.isSound(check, 1) {
+	if !r.isSound(check, 1) { // not yet known to pass on the untouched program
 		original, err := r.untouchedBinary(ctx, r.targetOf(m))
 		if err != nil {
 			return err
@@ -73,7 +73,7 @@ func runPattern(name string) string {
 type reportLine struct {
 	Scenario string `json:"scenario"`
 	Runs     int    `json:"runs"`
-	FailedAt int    `json:"failed_at"`
+	FailedAt int    `json:"failed_at"` // the number of runs up to the first failure; 0 if none failed
 	Key      string `json:"key"`
 
 	Shrinking Shrinking `json:"shrinking"`
@@ -122,8 +122,8 @@ func (r *runner) measure(
 	return score, nil
 }
 
-// maxContinuations is the maximum number of times that a search continues after something other than the named
-// invariant failed.
+// maxContinuations is the maximum number of times that a search continues after a failure that is not the violation of
+// the invariant that the mutant names.
 const maxContinuations = 20
 
 // A seedSearch searches for one mutant with one strategy.
@@ -134,9 +134,9 @@ type seedSearch struct {
 	strategy string
 }
 
-// run runs schedules from one base seed until the named invariant fails, and returns the number of schedules.
-// It returns 0 if the invariant never failed, with the key of another failure, if there was one. If something
-// else fails first, the search continues with another base seed. The mutant runs first, because its result
+// run runs schedules from one base seed until the invariant that the mutant names fails, and returns the number of
+// schedules. It returns 0 if the invariant never failed, with the key of another failure, if there was one. If
+// something else fails first, the search continues with another base seed. The mutant runs first, because its result
 // determines how many schedules the untouched program has to pass.
 func (s seedSearch) run(ctx context.Context, seed uint64) (at int, other string, err error) {
 	m := s.result.Mutant
@@ -171,7 +171,8 @@ func (s seedSearch) run(ctx context.Context, seed uint64) (at int, other string,
 	return 0, other, nil
 }
 
-// strategySuffix returns text that names the strategy after a base seed; empty for the scenario's own strategy.
+// strategySuffix returns " by <strategy>", to follow a base seed in a message. It returns "" for the scenario's own
+// strategy.
 func strategySuffix(strategy string) string {
 	if strategy == "" {
 		return ""
@@ -243,8 +244,8 @@ func (s seedSearch) campaign(
 	return line, nil
 }
 
-// readReport returns the line of a scenario. A single line is accepted under any name. If there is no file, the
-// line is empty.
+// readReport returns the line of a scenario in the report file. If the file has only one line, it returns that line,
+// whichever scenario it names. If there is no file, the line is empty.
 func readReport(name, scenario string) (reportLine, error) {
 	file, err := os.Open(name)
 	if errors.Is(err, os.ErrNotExist) {

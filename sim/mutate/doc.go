@@ -32,16 +32,18 @@
 // and moves within the file, do not break it. If new is empty, old is removed.
 //
 // A mutant with a scenario is judged on many base seeds, 20 by default. On each, schedules run until the named
-// invariant fails, at most 1,000, and the untouched program must pass the same ones. If something else fails
-// first, the search continues, but its schedules count. The mutant is caught if it fails on at least 19 of 20
-// seeds, or on all if there are fewer. A mutant that fails on the first schedule of every seed, with at least
-// five seeds, is blunt: any check would catch it, so it proves nothing.
+// invariant fails, at most 1,000, and the untouched program must pass the same schedules. If something else fails
+// first, the search continues, but the schedules so far count toward the limit. The mutant is caught if it fails on at
+// least 19 of 20 seeds, or on all if there are fewer.
 //
-// The score of a mutant is the number of schedules that this took, as median and 95th percentile, for each
+// A mutant that fails on the first schedule of every seed, with at least five seeds, is blunt: any check would catch
+// it, so it proves nothing.
+//
+// The score of a mutant is the number of schedules needed to catch it, as median and 95th percentile, for each
 // requested strategy; the first strategy determines the verdict. WriteScore writes a page with the scores, and
 // RunAgainst compares with such a page: if a median is more than four times the recorded one, the suite fails
-// as for a survivor. Measuring many mutants takes a long time. The results are kept in the file named by
-// Config.Resume, and an interrupted run continues from there.
+// as for a mutant that is not caught. Measuring many mutants takes a long time. The results are kept in the file named
+// by Config.Resume, and an interrupted run continues from there.
 //
 // A package's test binary is built by go test -c. Mutants that change only the bodies of functions share one binary for
 // each package that judges them, in which an environment variable, WINDTUNNEL_MUTANT, says which mutant is active. The

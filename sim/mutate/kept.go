@@ -14,18 +14,19 @@ import (
 // kept holds the results of earlier runs. It is stored in a file of JSON lines that is only appended to, so an
 // interrupted run loses only the measurement in progress.
 type kept struct {
-	name  string // "" means that nothing is kept
+	name  string // the file's name; "" means that nothing is kept
 	mutex sync.Mutex
 	lines map[string]Score // by key
 }
 
-// A keptLine is the result of one mutant with one strategy, or of a mutant that its test has caught.
+// A keptLine is the score of one search strategy on a mutant. For a mutant that an ordinary test must catch, it has no
+// Score, and records that the test has caught the mutant.
 type keptLine struct {
 	Mutant string `json:"mutant"`
 	Digest string `json:"digest"` // the hash of the mutant's text
 	Test   string `json:"test,omitempty"`
 	Seed   uint64 `json:"seed,omitempty"`
-	Bases  int    `json:"bases,omitempty"`
+	Bases  int    `json:"bases,omitempty"` // the number of searches, each from its own base seed; Seed is the first
 	*Score
 }
 
@@ -104,7 +105,7 @@ func (k *kept) add(l keptLine) error {
 	return nil
 }
 
-// lineOf returns a mutant's line without a score, as used for tests.
+// lineOf returns a mutant's line without a score. That is the whole line for a mutant that an ordinary test catches.
 func lineOf(m Mutant) keptLine {
 	digest := sha256.Sum256(m.Format())
 	l := keptLine{Mutant: m.ID, Digest: hex.EncodeToString(digest[:8])}

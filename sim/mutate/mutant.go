@@ -17,7 +17,7 @@ type Mutant struct {
 	ID   string
 	What string // description of the bug, in one sentence
 
-	// Either a scenario and the key of its failure, or a test.
+	// What must catch the mutant: either Scenario, with Invariant as the key of its failure, or Test.
 	Scenario  string
 	Invariant string
 	// The package of the scenario's test, relative to the root ("./scenarios"); "" means Config.Package.

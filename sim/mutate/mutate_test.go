@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// toy is the folder of the small module that the tests mutate.
 const toy = "testdata/toy"
 
 func TestEachMutantGetsItsVerdict(t *testing.T) {
@@ -66,7 +67,7 @@ func TestARunThatIsCancelledSaysWhy(t *testing.T) {
 	require.ErrorIs(t, err, why)
 }
 
-func TestApplySaysWhyAMutantNoLongerFits(t *testing.T) {
+func TestApplySaysWhyAMutantDoesNotFit(t *testing.T) {
 	whole := Edit{File: "bank/bank.go", Func: "(*Account).Drain", Old: "a.balance--", New: "a.balance -= 2"}
 	for name, c := range map[string]struct {
 		change func(e *Edit)
@@ -93,7 +94,7 @@ func TestApplySaysWhyAMutantNoLongerFits(t *testing.T) {
 	require.ErrorContains(t, err, "two edits overlap")
 }
 
-func TestOldIsMatchedAsTokensNotAsText(t *testing.T) {
+func TestTheCodeToReplaceIsMatchedAsTokensNotAsText(t *testing.T) {
 	for name, e := range map[string]Edit{
 		"on one line, without the last comma": {
 			Func: "(*Account).Deposit", Old: `a.log = append(a.log, "deposit")`,

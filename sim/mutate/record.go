@@ -10,21 +10,21 @@ import (
 	"strings"
 )
 
-// QuickBases is the number of base seeds of a quick run; each starts one independent search. They are the first of the
-// seeds from which a Record was made.
+// QuickBases is the number of base seeds of a quick run; each starts one independent search. A quick run uses the first
+// QuickBases of the seeds from which a Record was made.
 const QuickBases = 3
 
-// slowerFactor is the factor by which a median may exceed the recorded one.
+// slowerFactor is the factor by which a mutant's median number of schedules may exceed the recorded median.
 const slowerFactor = 4
 
 // A Record holds the contents of a Markdown page written by WriteScore, by mutant ID. Mutants that a test must catch
 // have an empty entry.
 type Record map[string]Recorded
 
-// Recorded is the number of schedules after which a mutant was found, by the strategy that determined the
-// verdict; 0 means never.
+// Recorded has the numbers of schedules after which a mutant was found, by the strategy that determined the verdict; 0
+// means never.
 type Recorded struct {
-	Median int
+	Median int   // over all base seeds
 	First  []int // for the first base seeds, at most QuickBases
 }
 
@@ -46,7 +46,7 @@ func ReadRecord(page io.Reader) (Record, error) {
 		return nil, fmt.Errorf("score: %w", err)
 	}
 	record := Record{}
-	scoreColumn, first := -1, -1 // columns of the current table
+	scoreColumn, first := -1, -1 // the columns of Recorded.Median and Recorded.First in the current table
 	for number, line := range slices.Collect(strings.Lines(string(text))) {
 		line, inTable := strings.CutPrefix(strings.TrimSpace(line), "| ")
 		switch cells := strings.Split(strings.TrimSuffix(line, " |"), " | "); {
@@ -73,6 +73,7 @@ func ReadRecord(page io.Reader) (Record, error) {
 	return record, nil
 }
 
+// recorded parses the cells of a mutant's row. scoreColumn and first are the columns of its Median and First.
 func recorded(cells []string, scoreColumn, first int) (r Recorded, err error) {
 	if len(cells) <= first {
 		return r, fmt.Errorf("%d cells, want more than %d", len(cells), first)

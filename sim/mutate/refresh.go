@@ -14,12 +14,12 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// minSimilarity is the minimum share of the tokens of Edit.Old that a place must contain to be proposed.
+// minSimilarity is the minimum share of the tokens of Edit.Old that a piece of code must contain to be proposed.
 const minSimilarity = 0.6
 
-// Refresh proposes new places for the edits that no longer apply: for each, the function under root with the
-// text most similar to the old one. The new text is unchanged; the user has to adapt it. changed is false if
-// all edits apply. The error reports that nothing is similar to an old text.
+// Refresh proposes new locations for the edits that do not apply to the current code: for each, the piece of a function
+// under root that is most similar to Edit.Old. Edit.New is unchanged; the user has to adapt it. changed is false if all
+// edits apply. The error reports that nothing is similar to an Edit.Old.
 func (m Mutant) Refresh(root string) (proposal Mutant, changed bool, err error) {
 	proposal = m
 	proposal.Edits = append([]Edit(nil), m.Edits...)
@@ -87,7 +87,7 @@ func (e Edit) bestMatch(root string) (Edit, error) {
 	return best, err
 }
 
-// A candidate is a place with text similar to an old one. score is the share of the old text's tokens that it
+// A candidate is a piece of code that is similar to an Edit.Old. score is the share of the tokens of Edit.Old that it
 // contains.
 type candidate struct {
 	Edit

@@ -8,7 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The function has moved to another file and a name in it has changed.
+// Refresh updates a mutant whose text to replace, Edit.Old, is not found in the code. Here the function has moved to
+// another file, and its receiver was renamed.
 func TestRefreshFindsWhereTheOldTextWent(t *testing.T) {
 	root := t.TempDir()
 	moved := "package bank\n\n" +
@@ -51,7 +52,7 @@ func TestRefreshTakesWholeCalls(t *testing.T) {
 	require.Equal(t, "b.drop()", proposal.Edits[0].Old)
 }
 
-func TestWhatIsFormattedParsesToTheSameMutant(t *testing.T) {
+func TestAFormattedMutantParsesToTheSameMutant(t *testing.T) {
 	mutants, err := Load("testdata/mutants")
 	require.NoError(t, err)
 	for _, m := range mutants {

@@ -12,17 +12,19 @@ import (
 // Verdict is the result of judging a mutant.
 type Verdict string
 
-// The verdicts. All but Caught and Blunt are failures of the suite.
+// The verdicts. All but Caught and Blunt are failures of the suite. A mutant of a scenario is searched several times,
+// and each independent search starts from a base seed of its own.
 const (
-	Caught         Verdict = "caught"          // by the named check
-	Blunt          Verdict = "blunt"           // on the first schedule of every base seed: it proves nothing
-	Survived       Verdict = "survived"        // not found on more than one of 20 base seeds
+	Caught Verdict = "caught" // by the named check
+	// Caught by the first schedule of every base seed, so it says nothing about the search.
+	Blunt          Verdict = "blunt"
+	Survived       Verdict = "survived"        // the search has missed it on more than one in 20 base seeds
 	WrongInvariant Verdict = "wrong invariant" // the named invariant held, but others failed
 	NotApplying    Verdict = "does not apply"
 	NotBuilding    Verdict = "does not build"
 	NotVetting     Verdict = "does not vet"
-	Unsound        Verdict = "unsound" // the untouched program fails the same check
-	Slower         Verdict = "slower"  // caught, but later than a Record allows
+	Unsound        Verdict = "unsound" // the program without the mutant fails the same check
+	Slower         Verdict = "slower"  // caught, but after more schedules than the stored scores (a Record) allow
 	Hung           Verdict = "hung"    // the test timed out, and the mutant does not say "hang: caught"
 )
 
@@ -32,8 +34,8 @@ type Result struct {
 	Verdict Verdict
 	// Reason explains every verdict except Caught and Blunt.
 	Reason string
-	// Scores has one entry per strategy, in the order of Config.Strategies. The first one determines the
-	// verdict. It is nil for a mutant that a test must catch.
+	// Scores has one entry per strategy, in the order of Config.Strategies. The first entry determines the verdict.
+	// Scores is nil for a mutant that an ordinary test must catch, instead of a scenario.
 	Scores []Score
 	// Shrunk describes how its failures were shrunk, if Config.Shrink is set.
 	Shrunk []Shrinking

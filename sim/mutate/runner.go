@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
-// Config locates the program of the mutants, and limits the effort.
+// Config says where the program to mutate is, and limits the search for each mutant.
 type Config struct {
 	Root    string // the folder of the program's go.mod; "" means the working directory
 	Package string // the package of the scenarios' test, relative to Root; "" means "./scenarios"
@@ -23,7 +23,8 @@ type Config struct {
 
 	Bases int    // searches per mutant, each from its own base seed; 0 means 20
 	Seed  uint64 // first base seed, which the others follow consecutively; 0 means 1
-	// Strategy names of sim/explore; "" or none: the scenarios' own; the first determines the verdict.
+	// Strategies has names of search strategies of sim/explore; "" or an empty list selects each scenario's own. The
+	// first strategy determines the verdict.
 	Strategies []string
 	Schedules  int           // maximum number of schedules per base seed, at least 1; 0 means 1,000
 	Timeout    time.Duration // for one process; 0 means 2 minutes
@@ -104,9 +105,10 @@ func (c Config) validate() error {
 	return nil
 }
 
-// Run judges the mutants, several concurrently, and returns their results in the order of the mutants. Mutants that the
-// same package judges share a binary, and the untouched program is built once per package. The error reports a failure
-// of the runner itself, or why ctx ended; what is wrong with a mutant is in its result.
+// Run judges the mutants: it checks whether their scenarios or tests catch them. It runs several concurrently, and
+// returns their results in the order of the mutants. Mutants that the same package judges share a binary, and the
+// untouched program, which has no mutant, is built once per package. The error reports a failure of the runner itself,
+// or why ctx ended; what is wrong with a mutant is in its result.
 func Run(ctx context.Context, config Config, mutants []Mutant) ([]Result, error) {
 	config = config.withDefaults()
 	if err := config.validate(); err != nil {
@@ -169,10 +171,10 @@ func (r *runner) report(result Result) {
 // A runner holds the state that the mutants of one program share.
 type runner struct {
 	Config
-	dir         string
-	kept        *kept
-	groups      map[target]*group
-	reportMutex sync.Mutex // held while Each is called
+	dir         string            // the temporary folder for binaries
+	kept        *kept             // the results from the file Config.Resume
+	groups      map[target]*group // the mutants that share each test binary
+	reportMutex sync.Mutex        // held while Each is called
 
 	buildMutex sync.Mutex        // held while the untouched program is built
 	untouched  map[target]string // test binaries of the untouched program
@@ -181,7 +183,8 @@ type runner struct {
 	sound      map[string]int // check and base seed -> schedules that the untouched program has passed
 }
 
-// isSound reports whether the untouched program has passed the given number of schedules of a check.
+// isSound reports whether the untouched program has passed the given number of schedules of a check, which is a
+// scenario or a test with a base seed.
 func (r *runner) isSound(check string, schedules int) bool {
 	r.soundMutex.Lock()
 	defer r.soundMutex.Unlock()
@@ -239,7 +242,7 @@ func (r *runner) judge(ctx context.Context, m Mutant) (Result, error) {
 	return result, r.judgeWith(ctx, &result, program{path: binary})
 }
 
-// judgeWith runs the mutant's check.
+// judgeWith runs the scenario or the test that should catch the mutant.
 func (r *runner) judgeWith(ctx context.Context, result *Result, binary program) error {
 	if result.Mutant.Scenario == "" {
 		return r.judgeByTest(ctx, result, binary)

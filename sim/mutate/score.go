@@ -9,9 +9,9 @@ import (
 // A Score describes how soon one strategy finds a mutant.
 type Score struct {
 	Strategy  string `json:"strategy"`  // a strategy of sim/explore; "" means the scenario's own
-	Schedules int    `json:"schedules"` // maximum for each base seed
+	Schedules int    `json:"schedules"` // the maximum number of schedules for each base seed
 	// KilledAt holds, for every base seed (the start of one independent search), the number of the first schedule in
-	// which the named invariant failed, counted from 1; 0 if it never did.
+	// which the invariant that the mutant names has failed, counted from 1; 0 if it never did.
 	KilledAt []int `json:"killed_at"`
 	// Others counts, by key, the base seeds on which something else failed, but never the named invariant.
 	Others map[string]int `json:"others,omitempty"`

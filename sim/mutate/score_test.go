@@ -16,6 +16,8 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
+// killedAt has, for each base seed, the number of the first schedule that caught the mutant, or 0 for a miss. want is
+// the median and the 95th percentile.
 func TestQuantilesAreMeasuredValuesAndAMissSortsLast(t *testing.T) {
 	for name, c := range map[string]struct {
 		killedAt []int
@@ -39,7 +41,7 @@ func score(strategy string, killedAt ...int) Score {
 	return Score{Strategy: strategy, Schedules: 1000, KilledAt: killedAt}
 }
 
-// scored returns enough results for a page, not sorted.
+// scored returns enough results for a score page (SCORE.md), not sorted.
 func scored() []Result {
 	byScenario := func(id string, verdict Verdict, scores ...Score) Result {
 		m := Mutant{ID: id, What: "w", Scenario: "s", Invariant: "a | b"}
@@ -194,7 +196,7 @@ func TestAnInterruptedRunLosesWhatItWasMeasuring(t *testing.T) {
 	require.Regexp(t, `^\{"mutant":"tested",.*"test":"./bank TestDrainEmpties"\}\n$`, string(text))
 }
 
-func TestABadResultOfFewBaseSeedsIsRepeatedWithMany(t *testing.T) {
+func TestAMutantThatDoesBadlyOnFewBaseSeedsIsMeasuredOnMore(t *testing.T) {
 	need.Compiler(t)
 	config := Config{Root: toy, Package: "./bank", Bases: 8, Schedules: 200}
 	mutants := mutantsNamed(t, "caught", "survives", "tested")
@@ -240,7 +242,7 @@ func TestABadResultOfFewBaseSeedsIsRepeatedWithMany(t *testing.T) {
 	require.Equal(t, Caught, results[2].Verdict)
 }
 
-func TestAStaleRecordSaysWhatItLacksAndWhatIsGone(t *testing.T) {
+func TestAStaleRecordNamesUnmeasuredAndRemovedMutants(t *testing.T) {
 	record := Record{"a": {}, "gone": {}, "left": {}}
 	require.Equal(t, []string{"not measured yet: b, c", "measured, but no mutant any more: gone, left"},
 		record.Stale([]Mutant{{ID: "a"}, {ID: "b"}, {ID: "c"}}))

@@ -12,6 +12,7 @@ import (
 // strategy it has the median and 95th percentile, with the hardest mutants first, and a summary of what each
 // strategy finds. command is the command that writes the page.
 func WriteScore(w io.Writer, results []Result, command string) error {
+	// A measured mutant is caught by a scenario, and has numbers of schedules. A tested mutant is caught by a test.
 	var measured, tested []Result
 	for _, r := range results {
 		if r.Mutant.Scenario != "" {
@@ -94,6 +95,7 @@ func columns(cells []string) string {
 	return strings.Join(cells, " | ") + " | "
 }
 
+// firstText returns a score's cell in firstColumn.
 func firstText(s Score) string {
 	var texts []string
 	for _, at := range s.KilledAt[:min(QuickBases, len(s.KilledAt))] {
@@ -149,6 +151,7 @@ func (r Result) finders() []string {
 	return names
 }
 
+// within returns how many mutants were found within a number of schedules, judged by their medians.
 func within(medians []int, schedules int) int {
 	n := 0
 	for _, median := range medians {

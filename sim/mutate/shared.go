@@ -26,12 +26,12 @@ import (
 // activeVariable names the mutant that is active in a shared binary.
 const activeVariable = "WINDTUNNEL_MUTANT"
 
-// program is a test binary, with the mutant that is active in it if several share it.
+// program is a test binary. If several mutants share the binary, active is the ID of the mutant to turn on.
 type program struct{ path, active string }
 
-// group is the mutants that one package judges.
+// group is the mutants that the tests of one package judge, and their shared binary.
 type group struct {
-	target target
+	target target // which test binary judges them
 	all    []Mutant
 
 	build   sync.Once
@@ -44,7 +44,7 @@ type group struct {
 func (r *runner) groupByPackage(mutants []Mutant) map[target]*group {
 	groups := map[target]*group{}
 	for _, m := range mutants {
-		if r.kept.hasAll(m, r.Config) {
+		if r.kept.hasAll(m, r.Config) { // All its results are known already.
 			continue
 		}
 		name := r.targetOf(m)
@@ -124,11 +124,12 @@ type combination struct {
 	files   map[string]*combinedFile
 }
 
+// combinedFile is one source file of a combination.
 type combinedFile struct {
 	text    string
 	parsed  parsed
 	bodies  []*changedBody
-	imports []string
+	imports []string // the imports that the mutants' edits need
 }
 
 // changedBody is the body of a function, without its braces, and the changes by each mutant.
@@ -221,11 +222,11 @@ func (f *combinedFile) bodyAround(p patch) *changedBody {
 	return nil
 }
 
-// markedLine extracts a mutant's id from a message of the compiler about files that were written with marks; see write.
+// markedLine extracts a mutant's id from a compiler message about files that write has written with marked set.
 var markedLine = regexp.MustCompile(`mutant-(\S+?)\.go:\d+`)
 
-// write writes the combined files and an overlay, and returns its path. With marks, messages of the compiler name the
-// mutant instead of the file.
+// write writes the combined files and a file for go build -overlay, and returns the path of the overlay file. If marked
+// is set, line directives make the compiler's messages name the mutant instead of the source file.
 func (c *combination) write(dir string, marked bool) (overlay string, err error) {
 	replace := map[string]string{}
 	for name, f := range c.files {

@@ -8,7 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The shared build has a copy of a changed function body for each mutant, and all code keeps its source position.
+// Mutants that change only function bodies are compiled into one binary. It has a copy of the changed body for each
+// mutant, selected by an environment variable, and all code keeps its source position.
 func TestMutantsThatChangeBodiesShareABuild(t *testing.T) {
 	root := t.TempDir()
 	source := `package a

@@ -10,7 +10,7 @@ import (
 type Shrinking struct {
 	Before       int   `json:"before"`     // number of non-default choices
 	After        int   `json:"after"`      // number of non-default choices that are left
-	Unverified   int   `json:"unverified"` // remaining choices that time did not allow to verify as necessary
+	Unverified   int   `json:"unverified"` // remaining choices that there was no time to verify as necessary
 	Runs         int   `json:"runs"`
 	Milliseconds int64 `json:"ms"`
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// ending calls a function when some calls overlap.
+// ending is a type under test whose method Do calls end, which ends the run in some way, once overlap calls are in
+// progress.
 type ending struct {
 	calls   atomic.Int32
 	overlap int32
@@ -62,6 +63,7 @@ func TestEveryEndOfARunIsCounted(t *testing.T) {
 			c := newChecker(t, func() *ending { return &ending{overlap: way.overlap, end: way.end} },
 				[]any{(*ending).Do})
 			require.NoError(t, c.validate("", 0))
+			// In the child process that makes the runs, this test is started again with its work assigned.
 			if _, assigned := program.AssignedWork(); assigned {
 				_, _, _ = c.search(t.Context()) // search ends the test.
 			}
@@ -105,6 +107,7 @@ func TestAnErrorOfAnOperationFailsTheCheck(t *testing.T) {
 	require.ErrorContains(t, err, "two holders")
 }
 
+// The summary of a check names each result that it could not compare.
 func TestWhatARunDoesNotCompareIsNamed(t *testing.T) {
 	require.False(t, hidesContent(reflect.TypeFor[[]struct{ At time.Time }](), resultDepth))
 	for name, way := range map[string]struct {

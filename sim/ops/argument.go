@@ -34,9 +34,9 @@ func (c *checker) parameters(o Operation) []reflect.Type {
 	return types
 }
 
-// argument returns the value of a type for a choice, a small number that selects among the type's sample values, and
-// its text for reports. Repetitions of a call add multiples of program.Choices to the choice, so that their arguments
-// can differ.
+// argument returns a sample value of type t, and its text for reports. choice is a small number that selects among the
+// type's sample values. Repetitions of a call add multiples of program.Choices to the choice, so that their arguments
+// can differ. ok is false if the type has no sample values.
 func (c *checker) argument(t reflect.Type, choice int) (v reflect.Value, text string, ok bool) {
 	if value := c.values[t]; value != nil {
 		v := value(choice)
@@ -127,7 +127,8 @@ func (c *checker) sliceArgument(t reflect.Type, choice int) (reflect.Value, stri
 	return v, "{" + text + "}", true
 }
 
-// functionArgument returns a function that returns zero values, some of them after a while.
+// functionArgument returns a function of type t that returns zero values. For some choices, the function sleeps before
+// it returns.
 func functionArgument(t reflect.Type, choice int) (reflect.Value, string, bool) {
 	var results []reflect.Value
 	for result := range t.Outs() {

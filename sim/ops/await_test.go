@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// If a late call shared memory with later calls, the race detector would report a race in this package as a finding.
+// await stops waiting for a call that blocks, but the call may still return later. If it then shared memory with later
+// calls, such as the values that the caller owns, the race detector would report a race in this package as a finding.
 func TestACallThatReturnsLateSharesNothingWithLaterCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		items := make(chan *int)

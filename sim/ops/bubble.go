@@ -31,7 +31,8 @@ const (
 	maxRunning = 2 * time.Second // real time, for one run
 )
 
-// inBubble runs f with virtual time, as testing/synctest does, and returns the number of goroutines that are left.
+// inBubble runs f with virtual time, in a testing/synctest bubble. It returns how the bubble ended, and the number of
+// goroutines that f has left behind.
 func (c *checker) inBubble(f func()) (end bubbleEnd, left int) {
 	if c.seeded || c.realTime {
 		return c.inPlace(f)
@@ -63,13 +64,16 @@ func (c *checker) inBubble(f func()) (end bubbleEnd, left int) {
 	return ended, max(alive-before-own, 1)
 }
 
-// inPlace runs f in real time, or under the seeded scheduler, which runs the whole test in a bubble.
+// inPlace runs f without a new bubble: in real time, or under the seeded scheduler of windtunnel test, which runs the
+// whole test in a bubble.
 func (c *checker) inPlace(f func()) (end bubbleEnd, left int) {
 	before := runtime.NumGoroutine()
 	f()
 	return ended, max(runtime.NumGoroutine()-before, 0)
 }
 
+// awaitBubble waits until a bubble has ended, two examinations in a row find it blocked, or maxRunning has passed.
+// clean is true if it has ended with no goroutine left.
 func awaitBubble(done <-chan bool) (clean bool, end bubbleEnd) {
 	timer := time.NewTimer(firstLook)
 	defer timer.Stop()

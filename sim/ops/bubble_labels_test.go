@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The header of a goroutine in a stack dump names its testing/synctest bubble. Go 1.26 and 1.27 print profiler labels
+// in that header in different ways.
 func TestGoroutinesWithProfilerLabelsBelongToTheirBubble(t *testing.T) {
 	for release, header := range map[string]string{
 		"1.26": `goroutine 7 [sync.Mutex.Lock, synctest bubble 12 labels:{"job": "a"}]:`,
@@ -15,6 +17,8 @@ func TestGoroutinesWithProfilerLabelsBelongToTheirBubble(t *testing.T) {
 	}
 }
 
+// A goroutine waits for a lock, and the table has the stack of the lock's owner. An owner that waits for the garbage
+// collector or is still making a call may continue, so the verdict is endless (still running) and not deadlock.
 func TestALockWhoseOwnerCollectsGarbageIsNoDeadlock(t *testing.T) {
 	const waiter = "goroutine 1 [running]:\n\ngoroutine 7 [sync.Mutex.Lock, synctest bubble 3]:\nf()\n\n"
 	for owner, want := range map[string]bubbleEnd{

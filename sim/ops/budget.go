@@ -6,12 +6,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// budgetSteps is about a second of CPU time.
+// budgetSteps is a number of scheduler steps that takes about a second of CPU time.
 const budgetSteps = 1_000_000
 
-// stepBudget bounds the work under the seeded scheduler of `windtunnel test`. There all runs share one clock, so a
-// goroutine that a run has left polling takes steps in every later run, and their cost grows without limit. The zero
-// value has no bound.
+// stepBudget bounds the work of ops.Check under the seeded scheduler of `windtunnel test`. There all runs of generated
+// call sequences (programs) share one clock. So a goroutine that a run has left polling takes steps in every later run,
+// and the cost of a run grows without limit. The zero value has no bound.
 type stepBudget struct {
 	until int  // the step after which no run begins
 	spent bool // a run was left out
@@ -44,7 +44,7 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 	defer func() { c.budget = outer }()
 	c.budget = c.newBudget()
 	kind := s.judge(o)
-	isOurs := kind == program.Hang && s.isOurHang(o)
+	isOurs := kind == program.Hang && s.isOurHang(o) // the hang may come from a wrong guess of the test generator
 	if isOurs || s.isRareResult(kind, o) {
 		kind = ""
 	}

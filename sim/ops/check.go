@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// Operation is an operation with a rule for its calls. A function without a rule can be passed to Check as it is.
+// Operation is an operation with a rule for its calls in a program, which is a short concurrent sequence of calls that
+// Check generates. A function without a rule can be passed to Check as it is.
 type Operation struct {
 	function reflect.Value
 	name     string // for reports
@@ -101,14 +102,14 @@ func MayLeak() Setting { return func(c *checker) { c.mayLeak = true } }
 type checker struct {
 	t          *testing.T
 	construct  reflect.Value
-	subject    reflect.Type
+	subject    reflect.Type // the type under test
 	operations []Operation
 	values     map[reflect.Type]func(choice int) reflect.Value // the functions passed to Arg, by type
 	pairs      [][2]string                                     // the pairs of operations passed to Beside
 	patience   time.Duration
 	anyResult  bool
 	mayLeak    bool
-	reduction  reduction
+	reduction  reduction // bounds the time for shrinking a finding
 	// misuse has the calls of a program that panic when they are made one after the other.
 	misuse string
 	// refused reports that the function that makes a value has ended the test instead, by t.Fatal.
@@ -118,14 +119,14 @@ type checker struct {
 	spoiled bool
 	seeded  bool // the process runs under the seeded scheduler of `windtunnel test`
 	budget  stepBudget
-	survey  *survey         // nil unless the process generates programs for a generated test
-	runs    account.Account // the runs of the latest call of play
+	survey  *survey         // nil unless windtunnel has generated the test
+	runs    account.Account // the runs of the latest call of checker.play
 	// realTime reports that calls take real time, so that only panics, crashes and data races are findings.
 	realTime bool
 
-	reducing    bool     // the programs are simpler forms of a finding
-	rareControl bool     // see program.Work.IsRareControl
-	rare        []string // the keys of the operations with rare random results
+	reducing    bool     // the current programs are attempts to shrink a finding
+	rareControl bool     // this is a control run for a wrong result; see program.Work.IsRareControl
+	rare        []string // the keys of the operations whose results have differed between equal sequential runs
 	called      calledOperations
 
 	file      string // the source file that calls Check

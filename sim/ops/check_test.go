@@ -17,8 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The child process must fail its test. After a success, a TestMain that checks for leaks would spend many seconds on
-// the goroutines that all the runs have left.
+// Check runs its programs (generated concurrent calls of a type's methods) in a child process. That process must fail
+// its test. After a success, a TestMain that checks for leaks would spend many seconds on the goroutines that all the
+// runs have left.
 func TestChildProcessThatRunsProgramsEndsAsFailed(t *testing.T) {
 	const variable = "OPS_TEST_FAILED"
 	if failed := os.Getenv(variable); failed != "" { // a process that Check has started
@@ -91,8 +92,8 @@ func TestCrashOfAnotherGoroutineIsFound(t *testing.T) {
 	requireShort(t, found.Program, "Put", "Close")
 }
 
-// requireShort requires that a program consists of the calls, and at most one more: the machine decides in which order
-// goroutines run.
+// requireShort requires that a shrunk program consists of the given calls, and at most one more. The result of
+// shrinking varies, because the real scheduler decides in which order goroutines run.
 func requireShort(t *testing.T, program string, calls ...string) {
 	t.Helper()
 	left := strings.FieldsFunc(program, func(r rune) bool { return r == ',' || r == ';' })
@@ -152,6 +153,7 @@ func (c *correct) Put() bool {
 	}
 }
 
+// signalled is a semaphore whose Get waits on a sync.Cond.
 type signalled struct {
 	c *sync.Cond
 	n int
@@ -257,7 +259,7 @@ func (p *pooled) Close() {
 	}
 }
 
-// Goroutines from before the test have no virtual time.
+// A goroutine that was started before the test is outside the synctest bubble, so it has no virtual time.
 func TestTypesWithEarlierGoroutinesRunInRealTime(t *testing.T) {
 	need.Long(t)
 	serving.Do(func() { go serve() })
@@ -345,7 +347,7 @@ func TestStatesThatDependOnTimeAreNotCompared(t *testing.T) {
 	counters := newChecker(t, func() *counter { return &counter{free: make(chan bool, 1)} },
 		[]any{(*counter).Serve, (*counter).Served})
 	for text, c := range map[string]*checker{
-		"25@Wait;after:Available": buckets,
+		"25@Wait;after:Available": buckets,  // 25 goroutines call Wait, and then Available is called
 		"25@Serve;after:Served":   counters, // the last calls return after the time limit of Patience
 		"8@Touch;after:Expired":   sessions,
 	} {
@@ -397,7 +399,7 @@ func TestCallsThatAlwaysPanicAreNamed(t *testing.T) {
 	require.Empty(t, done.Misuse, "calls of one program may be in the wrong order")
 }
 
-// The tests that windtunnel ops writes end in this way if a constructor returns an error.
+// The tests that windtunnel ops writes call t.Fatal if a constructor returns an error.
 func TestConstructorsMayEndTheTest(t *testing.T) {
 	c := newChecker(t, func() *correct { t.Fatal("no such file"); return nil }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))
@@ -424,7 +426,8 @@ func TestARepeatedProgramThatPassesEndsInTime(t *testing.T) {
 	require.Positive(t, done.Runs)
 }
 
-// No time passes between the setup calls of a concurrent run, unlike in the first sequential runs.
+// Take blocks for ever because no time passes after the setup calls of a concurrent run, unlike in the first sequential
+// runs. That hang needs no concurrency, so it is no finding.
 func TestCallsThatHangWithoutConcurrencyAreNoFinding(t *testing.T) {
 	c := newChecker(t, func() *bucket { return &bucket{start: time.Now()} }, []any{(*bucket).Take, (*bucket).Available})
 	require.NoError(t, c.validate("", 0))

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
+// The program sets a deadline on a pipe. Then one goroutine writes twice, and another reads once. The second write
+// blocks in every sequential order too, so it is no hang. A read that blocks is a hang.
 func TestACallThatAlsoBlocksSequentiallyBeforeADeadlineIsNoHang(t *testing.T) {
 	type pipe struct{ in, out net.Conn }
 	c := newChecker(t, func() *pipe { in, out := net.Pipe(); return &pipe{in, out} }, []any{

@@ -15,17 +15,17 @@
 //	a panic   a call panics
 //	a hang    a call never returns
 //	a leak    goroutines are left after a Last operation, when every call has returned
-//	a result  the calls return what they return in no sequential order that real time allows
+//	a result  no sequential order that real time allows gives the results that the calls have returned
 //	a race    the race detector reports one, with go test -race
 //
-// Programs in which a sequential order panics are left out: their calls may not follow each other. If all programs are
-// left out, the test fails. Results are compared only if the type has no goroutines of its own, and if no argument is a
-// function or ends after some time, because such calls take effect more than once, or later. What differs between two
+// Programs in which a sequential order panics are left out, because they misuse the type. If all programs are left
+// out, the test fails. Results are compared only if the type has no goroutines of its own, and if no argument is a
+// function or expires, as a context can: such calls take effect more than once, or later. What differs between two
 // equal sequential runs, such as a random token, is not compared. Time is virtual, so that a long timeout costs
 // nothing.
 //
-// Arguments are made by type: numbers, strings, functions, channels, contexts that end. Values that an operation
-// returns and no argument can be made of, such as a *Resource, are passed on to later calls; each belongs to one
+// Arguments are made by type: numbers, strings, functions, channels, contexts that end. If an operation returns a
+// value of a type that Check cannot make, such as a *Resource, that value is passed on to later calls of one
 // goroutine.
 //
 // Under go test the programs run for about a second on all cores, in a child process, under Go's ordinary scheduler.
@@ -33,11 +33,11 @@
 //
 //	Check                        the test
 //	Once, First, Last, End       when an operation may be called
-//	Finally                      what ends every program
-//	Returns, Named               that it must return, its name in reports
-//	Arg                          arguments of a type
-//	Beside                       which operations programs aim at
-//	Patience, AnyResult, MayLeak what is accepted
+//	Finally                      an operation that ends every program
+//	Returns, Named               that an operation must return; its name in reports
+//	Arg                          how to make arguments of a type
+//	Beside                       pairs of operations to call concurrently more often
+//	Patience, AnyResult, MayLeak which waits, results and leaks are no findings
 //
 //simvet:outside it runs goroutines and processes
 package ops

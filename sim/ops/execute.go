@@ -17,7 +17,7 @@ type outcome struct {
 	run     *run
 	results []result // the results of the program's calls, in the order of Program.Calls
 	end     bubbleEnd
-	left    int  // goroutines that are alive at the end, except the goroutines of calls that never return
+	left    int  // goroutines alive at the end, not counting the callers of calls that never return
 	active  bool // the type started goroutines
 	// times has when each call began and ended, on a logical clock that all goroutines share. All are 0 with the race
 	// detector.
@@ -43,12 +43,13 @@ func (o outcome) covers(other outcome, state callState) bool {
 	return true
 }
 
-// run is one run of a program.
+// run is one run of a program. The program makes the calls of Before one by one, then the calls of Beside in concurrent
+// goroutines, and then the calls of After.
 type run struct {
 	c     *checker
 	p     program.Program
 	calls []callRecord
-	clock int64
+	clock int64 // the logical clock; see now
 
 	blocked      []int // the calls that have not returned within Patience in a sequential order
 	knownBlocked []int // like blocked, from an earlier run of the same order
@@ -66,10 +67,10 @@ type run struct {
 // after state says that the call has ended.
 type callRecord struct {
 	program.Call
-	state        uint32 // a callState, accessed atomically
-	text         string
-	clipped      bool // see isClipped
-	began, ended int64
+	state        uint32        // a callState, accessed atomically
+	text         string        // the call's results, or the message of its panic
+	clipped      bool          // the results are too long to compare in full; see isClipped
+	began, ended int64         // on the run's logical clock
 	took         time.Duration // the call's duration in virtual time
 }
 
@@ -81,7 +82,7 @@ func (c *checker) newRun(p program.Program) *run {
 	return r
 }
 
-// play runs f, which makes the calls, in a bubble.
+// play runs f, which makes the calls, in a testing/synctest bubble.
 func (r *run) play(f func()) outcome {
 	if !r.c.allowsRun() {
 		return outcome{run: r, end: endless, results: make([]result, len(r.calls))}
@@ -136,11 +137,11 @@ func (r *run) now() int64 {
 // caller makes calls. It owns the values that earlier calls returned.
 type caller struct {
 	run     *run
-	subject reflect.Value
+	subject reflect.Value // the value under test
 	owned   []reflect.Value
 }
 
-// share returns the caller for one of several goroutines, with its part of the values.
+// share returns the caller for goroutine i of several, with its part of the owned values.
 func (c *caller) share(i, goroutines int) *caller {
 	shared := &caller{run: c.run, subject: c.subject}
 	for k, v := range c.owned {
@@ -200,6 +201,7 @@ func (c *caller) callOnce(call *callRecord, round int) (state callState, text st
 	return returned, text
 }
 
+// choiceOf returns the number that selects the sample value for parameter i of a call.
 func choiceOf(call program.Call, i int) int {
 	if i < len(call.Choices) {
 		return call.Choices[i]
@@ -207,7 +209,8 @@ func choiceOf(call program.Call, i int) int {
 	return 0
 }
 
-// value returns an argument: the value under test, a new value, or the latest that an earlier call returned.
+// value returns an argument of type t: the value under test, a sample value, or the latest value of that type that an
+// earlier call has returned.
 func (c *caller) value(o Operation, t reflect.Type, choice int) (reflect.Value, bool) {
 	if c.run.c.isSubject(o, t) {
 		return c.subject, true
@@ -242,7 +245,7 @@ func (c *checker) operation(key string) Operation {
 	return Operation{}
 }
 
-// await makes a call in a goroutine of its own and waits until it has returned or clearly never will.
+// await makes call i in a goroutine of its own, and waits until it has returned or the checker's patience has passed.
 func (r *run) await(caller *caller, i int) {
 	done := make(chan struct{}, 1)
 	r.own++
@@ -326,9 +329,9 @@ func startTogether(ready *atomic.Int32, n int) {
 }
 
 const (
-	restPart     = 10 // the value counts as idle after patience/restPart of virtual time
-	realPatience = 20 * time.Millisecond
-	realRest     = 2 * time.Millisecond
+	restPart     = 10                    // the value counts as idle after patience/restPart of virtual time
+	realPatience = 20 * time.Millisecond // the patience if calls take real time
+	realRest     = 2 * time.Millisecond  // restTime and endTime if calls take real time
 )
 
 // restTime is the time between calls after which the value under test counts as idle.
@@ -347,7 +350,7 @@ func (c *checker) endTime() time.Duration {
 	return c.patience
 }
 
-// maxSpin is about a microsecond.
+// maxSpin is the most iterations of spin, which take about a microsecond.
 const maxSpin = 600
 
 // spin takes a short random time, so that calls of different length overlap in all ways.

@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
+// uncomparedRemedy is the advice for results that were not compared. A gap is something that a passing test has not
+// checked; the output lists each gap with its remedy.
 const uncomparedRemedy = "add an ops.End operation that returns what matters as a number or a string"
 
 // noteUncompared records what was not checked in a run that has passed although its results were compared only in part.
@@ -83,9 +85,10 @@ func isClipped(v reflect.Value, depth int) (clipped bool) {
 	return clipped
 }
 
-// calledOperations has the names of the operations that concurrent runs have called, and of the operations that have
-// returned in any of these runs.
+// calledOperations records what has become of the operations of the type under test, by their names.
 type calledOperations struct {
+	// Planned has the operations that generated programs call, and Returned the operations that have returned in a
+	// concurrent run.
 	Planned, Returned []string
 	worked, panicked  []string // the operations that have returned, or panicked, in a sequential run
 }

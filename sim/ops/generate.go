@@ -22,12 +22,12 @@ const (
 type generator struct {
 	c         *checker
 	rand      *rand.Rand
-	all       []Operation
-	pairs     [][2]string
+	all       []Operation // the operations from which to choose
+	pairs     [][2]string // pairs of operations that the user wants to be called concurrently; see Beside
 	use       []Operation // the subset of the operations that this program uses
 	used      map[string]bool
 	rarity    int  // how much rarer than usual repeated calls and crowds (many goroutines with one call) are
-	hasOneKey bool // calls agree in their first argument, so that they meet at one entry of the value
+	hasOneKey bool // calls share their first argument, so that they meet at one key of a map or cache
 }
 
 // generate returns a random program, which depends only on its two arguments and on the operations.
@@ -35,7 +35,7 @@ func (c *checker) generate(seed, number uint64) program.Program {
 	g := &generator{c: c, rand: rand.New(rand.NewPCG(seed, number)), used: map[string]bool{}}
 	limit := maxConcurrent
 	g.all, g.pairs, g.rarity = c.operations, c.pairs, 1
-	if c.survey != nil {
+	if c.survey != nil { // windtunnel has generated the test
 		g.all, g.pairs, g.rarity, limit = c.survey.operations, c.survey.pairs, surveyRarity, surveyConcurrent
 	}
 	for _, i := range g.rand.Perm(len(g.all))[:min(len(g.all), 2+g.rand.IntN(4))] {
@@ -138,6 +138,7 @@ func (g *generator) call(may func(Operation) bool) (program.Call, Operation, boo
 	return program.Call{}, Operation{}, false
 }
 
+// with generates a call of an operation, with random arguments.
 func (g *generator) with(o Operation) program.Call {
 	g.used[o.key] = true
 	call := program.Call{Operation: o.key}

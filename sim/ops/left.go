@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
-// thisGoroutine returns the ID and the bubble of the calling goroutine.
+// thisGoroutine returns the ID and the synctest bubble of the calling goroutine.
 func thisGoroutine() program.Goroutine {
 	header := make([]byte, 100)
 	return program.Goroutines(string(header[:runtime.Stack(header, false)]))[0]
@@ -66,8 +66,9 @@ func surplus(left, others []program.Goroutine) (more []program.Goroutine) {
 	return more
 }
 
-// mayHaveLeaked reports whether a run has closed the value, and has left more goroutines than the sequential runs. It
-// is only a cheap filter before leaks, because the counts include goroutines that earlier runs have left.
+// mayHaveLeaked reports whether a run has closed the value under test, and has left more goroutines alive than the
+// sequential runs. It is only a cheap filter before the method leaks, because the counts include goroutines that
+// earlier runs have left.
 func (s *specification) mayHaveLeaked(o outcome) bool {
 	return !s.c.mayLeak && o.left > s.left &&
 		slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool { return s.c.operation(call.Operation).last })
@@ -108,8 +109,8 @@ const longWait = 3 * time.Second
 // Patience.
 const maxPatiences = 100
 
-// isOurHang reports whether a hang in a generated test may be due to a wrong guess of the generator, and sets s.stuck.
-// The patience may be too short, or a call may block by design: no test author has specified either.
+// isOurHang reports whether a hang in a generated test may be due to a wrong guess of the generator, and not to a bug,
+// and sets s.stuck. Patience may be too short, or a call may block by design: no test author has specified either.
 func (s *specification) isOurHang(o outcome) bool {
 	if !s.c.isGenerated() {
 		return false
@@ -159,7 +160,8 @@ func (o outcome) waitingOperations() (keys []string) {
 	return keys
 }
 
-// mayWaitForTurn reports whether a program has a call that takes long, or many calls that may take time.
+// mayWaitForTurn reports whether a call may exceed Patience only because it waits behind other calls: the program has a
+// call that takes long, or many calls that may take time.
 func (s *specification) mayWaitForTurn() bool {
 	limit := longWait
 	if slices.ContainsFunc(s.p.Before, func(c program.Call) bool { return c.Repeat > 1 }) {
@@ -185,7 +187,7 @@ func (r *run) returnsLater() bool {
 	return true
 }
 
-// sendStuck tells `windtunnel test` who waits for what in a finding.
+// sendStuck sends `windtunnel test` the stacks of the goroutines that the latest leak or hang has left.
 func (s *specification) sendStuck() {
 	var dump strings.Builder
 	for _, g := range s.stuck {

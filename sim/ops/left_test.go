@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// A goroutine that is just ending may or may not be counted.
+// The count of goroutines after a sequential run is inexact, because a goroutine that is just ending may or may not be
+// counted. The test sets that count (s.left) too low; the comparison by go statement must still find no leak.
 func TestAGoroutineThatSequentialRunsAlsoLeaveIsNoLeak(t *testing.T) {
 	c := newChecker(t, func() *starter { return &starter{} }, []any{(*starter).Start, Last((*starter).Close)})
 	require.NoError(t, c.validate("", 0))
@@ -31,7 +32,9 @@ type starter struct{}
 func (*starter) Start() { go func() { select {} }() }
 func (*starter) Close() {}
 
-// Under the seeded scheduler of `windtunnel test`, the goroutines of all runs share one synctest bubble.
+// Under the seeded scheduler of `windtunnel test`, the goroutines of all runs share one synctest bubble, so a run's
+// goroutines are found by their IDs and parents. Here 10 goroutines have started before the run and 5 during it; with
+// the offset of 2, these have the IDs 13 to 17.
 func TestASeededRunHasOnlyItsOwnGoroutines(t *testing.T) {
 	test, earlier := program.Goroutine{ID: 5}, program.Goroutine{ID: 9, Parent: 5}
 	own := []program.Goroutine{{ID: 13, Parent: 5}, {ID: 15, Parent: 14}, {ID: 16}}
@@ -55,6 +58,8 @@ type (
 func (*lender) Lend(context.Context) (*loan, error) { return &loan{}, nil }
 func (*loan) Return()                               {}
 
+// A program (the calls of concurrent goroutines, separated by ";") overdraws if it acquires at least two more handles,
+// such as loans, than it passes to later calls.
 func TestOverdrawsDetectsTwoHandlesThatAreNeverReturned(t *testing.T) {
 	c := newChecker(t, func() *lender { return &lender{} }, []any{(*lender).Lend, (*loan).Return})
 	require.NoError(t, c.validate("", 0))

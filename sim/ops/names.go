@@ -11,8 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// nameOperations names the operations that have no name yet, and gives each a unique key. The runtime knows the names
-// of methods, except for generic types. Their names are read from the source of the call of Check.
+// nameOperations names the operations (the functions passed to Check) that have no name yet, and gives each a key: its
+// name as a unique identifier. The runtime knows the names of methods, except for the methods of generic types, whose
+// names are read from the source of the call of Check.
 func (c *checker) nameOperations() {
 	var written []string
 	keys := map[string]bool{}
@@ -81,7 +82,8 @@ func operationsInSource(file string, line int) []string {
 	return names
 }
 
-// operationName returns the name of an operation in an argument of Check. It is not ok for a Setting.
+// operationName returns the name of the operation in an argument of Check, or "" if it has none. ok is false if the
+// argument is a Setting, such as Patience, and not an operation.
 func operationName(argument ast.Expr) (name string, ok bool) {
 	switch e := argument.(type) {
 	case *ast.SelectorExpr:

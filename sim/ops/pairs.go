@@ -7,10 +7,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// Beside aims half of the programs that Check generates at pairs of operations: one goroutine calls the operation with
-// the given name, and another calls one of the others. Use it if a type has so many operations that random programs
-// seldom have the pairs that share state. Earlier pairs get more programs. In half of all programs, the calls then also
-// have the same first argument, which is often a key.
+// Beside aims half of the programs that Check generates at pairs of operations: one goroutine calls the operation
+// called name, and another calls an operation listed in others. Use it if a type has so many operations that random
+// programs seldom have the pairs that share state. Earlier pairs get more programs. In half of all programs, the calls
+// then also have the same first argument, which is often a key.
 func Beside(name string, others ...string) Setting {
 	return func(c *checker) {
 		for _, other := range others {
@@ -39,8 +39,8 @@ func (c *checker) validatePairs() error {
 	return nil
 }
 
-// aimed generates a program whose concurrent calls are one of the pairs passed to Beside. The method after adds the
-// final calls.
+// aimed generates a program whose concurrent calls are one of the pairs passed to Beside. It leaves out the calls that
+// follow the concurrent calls, which generator.after adds.
 func (g *generator) aimed() (p program.Program) {
 	pair := g.pairs[g.rand.IntN(1+g.rand.IntN(len(g.pairs)))]
 	// Shuffle the pair, because without a delay the first goroutine always runs first.

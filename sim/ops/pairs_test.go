@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A program is a generated set of concurrent calls. Beside names pairs of operations that are to run concurrently.
 func TestBesideAimsHalfOfTheProgramsAtItsPairs(t *testing.T) {
 	checkerWith := func(s Setting) *checker {
 		return newChecker(t, func() *sync.Map { return &sync.Map{} },
@@ -44,6 +45,7 @@ func TestWithBesideHalfOfTheProgramsShareTheirFirstArgument(t *testing.T) {
 	require.NoError(t, c.validate("", 0))
 	agreeing := 0
 	for i := range uint64(200) {
+		// A dot precedes the index of an argument's value, unless all indexes of the call are 0.
 		if !strings.Contains(c.generate(1, i).String(), ".") {
 			agreeing++
 		}

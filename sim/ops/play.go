@@ -10,10 +10,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// progress is the number of programs and of their concurrent runs.
+// progress says what a test process has done: how many programs it has tried, and in how many concurrent runs. A
+// program is a generated set of concurrent calls on the type under test.
 type progress struct {
 	Programs, Runs int
-	Misuse         string `json:",omitempty"` // why there was no concurrent run
+	Misuse         string `json:",omitempty"` // calls that panic even sequentially, if no program could run
 	Refused        bool   `json:",omitempty"` // the constructor has ended the test instead of returning a value
 	FailedTest     bool   `json:",omitempty"` // an operation has failed the test, as t.Error does
 	RealTime       bool   `json:",omitempty"` // Work.RealTime was set
@@ -70,7 +71,8 @@ const (
 	minMisused = 20
 )
 
-// play runs programs until the first finding. It reports the progress to the parent process.
+// play runs programs until the first finding, the end of the work, or a run that leaves the process unusable
+// (c.spoiled). It reports the progress to the parent process.
 func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	out := reporter(w)
 	var done progress
@@ -145,14 +147,16 @@ func (c *checker) next(w program.Work, number int) (program.Program, bool) {
 	return p, true
 }
 
-// firstRuns is the number of concurrent runs that come before the sequential runs, if a program is repeated.
+// firstRuns is the number of concurrent runs that come before the sequential runs, if a program is known to fail; see
+// program.Work.Repeats.
 const firstRuns = 10
 
 // minRuns is the number of concurrent runs that a program has even if its time is over: on a busy machine, the
 // sequential runs alone may take longer.
 const minRuns = 3
 
-// playProgram runs a program until a run is a finding.
+// playProgram runs a program in each sequential order to learn its valid results, and then concurrently until a run
+// fails or a limit of w is reached.
 func (c *checker) playProgram(
 	p program.Program, w program.Work, out program.Reporter,
 ) (found *program.Finding, runs int) {

@@ -50,6 +50,7 @@ func (c *checker) start(parent context.Context, w program.Work) (played, error) 
 	if err != nil && !errors.As(err, &exited) {
 		return played{}, fmt.Errorf("start %s again: %w", binary, err)
 	}
+	// The guard is the part of the overlay that ends a process which tries to reach a real server.
 	if os.Getenv(shm.GuardVariable) != "" && command.ProcessState.ExitCode() == shm.ExitNeedsLinux {
 		os.Exit(shm.ExitNeedsLinux) //nolint:gocritic // The guard has ended the child, and so ends this process.
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
+// A child process may report its progress between the writes of the runtime's crash message. The parent must still read
+// that message.
 func TestReportsDuringACrashDoNotHideItsMessage(t *testing.T) {
 	writes := []string{
 		"fatal error: ", "send on synctest channel from outside bubble", "\n", "\ngoroutine 9 [running]:\n",

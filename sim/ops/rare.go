@@ -8,8 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
-// These bound the sequential runs that look for a rare result. A search makes thousands of concurrent runs, so it sees
-// rare results that the few hundred sequential runs of explainsAfterMoreRuns miss.
+// These limits bound the sequential runs that look for a rare result: a value that an operation returns only now and
+// then, even without concurrency. A search makes thousands of concurrent runs, so it sees rare results that the few
+// hundred sequential runs of explainsAfterMoreRuns miss.
 const (
 	maxRareRuns = 10_000
 	maxRareTime = 2 * time.Second // real time; under `windtunnel test`, a stepBudget applies instead
@@ -29,7 +30,8 @@ func (s *specification) isRareResult(kind program.Kind, o outcome) bool {
 	return isRare
 }
 
-// explainsByRareResult repeats the sequential runs until the results that have varied explain an outcome.
+// explainsByRareResult repeats the program's sequential runs to find operations whose results vary. It reports whether
+// the concurrent outcome o matches a sequential order once these results are ignored.
 func (s *specification) explainsByRareResult(o outcome) bool {
 	outer := s.c.budget // Restore the step budget afterwards, so that using it up here does not discard the finding.
 	defer func() { s.c.budget = outer }()

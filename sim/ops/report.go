@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// describe returns a run of a generated program that is a finding as lines for readers.
+// describe returns the text of a finding: the calls of the generated program p with their results in the failing run o,
+// and how these differ from the sequential runs in s.
 func (c *checker) describe(p program.Program, f *program.Finding, s *specification, o outcome) string {
 	text := c.describeAll(p, o.results)
 	if f.Kind == program.Leak {
@@ -20,7 +21,8 @@ func (c *checker) describe(p program.Program, f *program.Finding, s *specificati
 		return text + strings.Join(names, "")
 	}
 	waits := func(r sequentialRun) bool { return r.covers(o, running) }
-	if f.Kind == program.Hang && slices.ContainsFunc(s.runs, waits) { // See Returns.
+	// This is a finding only for an operation marked with Returns.
+	if f.Kind == program.Hang && slices.ContainsFunc(s.runs, waits) {
 		return text + "this also happens when the calls follow each other\n"
 	}
 	text += "no sequential order gives this"
@@ -30,7 +32,7 @@ func (c *checker) describe(p program.Program, f *program.Finding, s *specificati
 	return text + "\n"
 }
 
-// describeAll returns the calls of a program, one line for each goroutine. There may be no results.
+// describeAll returns the calls of a program with their results, one line for each goroutine. results may be empty.
 func (c *checker) describeAll(p program.Program, results []result) string {
 	var b strings.Builder
 	c.describeCalls(&b, "first", p.Before, &results)
@@ -82,7 +84,7 @@ func (c *checker) describeCrowd(b *strings.Builder, p program.Program, results [
 	b.WriteString("\n")
 }
 
-// callText returns a call as in a program: Acquire(ctx, 1).
+// callText returns a call in Go syntax, such as Acquire(ctx, 1).
 func (c *checker) callText(call program.Call) string {
 	o := c.operation(call.Operation)
 	var arguments []string
@@ -103,7 +105,8 @@ func (c *checker) callText(call program.Call) string {
 	return text
 }
 
-// possible describes the calls whose results in a sequential order differ from their results in a finding.
+// possible describes what a sequential order returns instead: it lists the calls whose results differ between
+// sequential and found, each with its sequential result.
 func (c *checker) possible(p program.Program, sequential, found []result) string {
 	var texts []string
 	for i, call := range p.Calls() {

@@ -10,8 +10,8 @@ import (
 type callState uint32
 
 const (
-	notMade callState = iota // a call before it never returned, or there was no value to pass to it
-	running                  // in an outcome, this means that the call never returned
+	notMade callState = iota // an earlier call never returned, or there was no value to pass to this call
+	running                  // after the end of the run, this means that the call never returned
 	returned
 	panicked
 )
@@ -39,9 +39,9 @@ func (r result) String() string {
 
 const (
 	maxMessage  = 200 // characters of an error or a panic
-	maxString   = 40
-	maxElements = 8
-	resultDepth = 2
+	maxString   = 40  // bytes of a string
+	maxElements = 8   // elements of a slice or an array
+	resultDepth = 2   // levels of nested structs
 )
 
 func clip(text string, limit int) string {

@@ -9,10 +9,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
+// A role says which calls of a generated program a goroutine makes. startAs starts the goroutine in a function that is
+// named after the role, so that a stack trace shows the role.
 func TestGoroutinesHaveTheNamesOfTheirRoles(t *testing.T) {
 	p, err := program.Parse("A;B;C")
 	require.NoError(t, err)
-	crowd, err := program.Parse("4@A")
+	crowd, err := program.Parse("4@A") // four goroutines that all call A
 	require.NoError(t, err)
 	for _, role := range []program.Role{
 		program.First, program.Then, p.RoleOf(0), p.RoleOf(1), p.RoleOf(2), crowd.RoleOf(3),
@@ -34,7 +36,8 @@ func TestGoroutinesHaveTheNamesOfTheirRoles(t *testing.T) {
 	require.Empty(t, program.RoleIn("example.com/a.work"))
 }
 
-// Plain go test builds a runtime that keeps no records, as early versions of the windtunnel command did.
+// Under plain go test, the runtime sends no records of the run to the parent process. To the library, that looks like a
+// windtunnel command that is too old to support records.
 func TestACommandWithoutRecordsIsRefused(t *testing.T) {
 	_, _, err := (&checker{t: t}).searchSeeded(program.Work{Seeded: true})
 	require.ErrorContains(t, err, "predates the library")

@@ -17,7 +17,8 @@ import (
 func exemptThisGoroutine()  { records.Exempt(true) }
 func includeThisGoroutine() { records.Exempt(false) }
 
-// reporter returns the Reporter to which a child process with the assignment w reports its progress.
+// reporter returns the Reporter to which a child process reports its progress. w is the work that the process was
+// given.
 func reporter(w program.Work) program.Reporter {
 	if w.Seeded { // Keep writing to stdout: each write is a point, and failure files identify points by number.
 		return program.Reporter{Out: io.MultiWriter(records.Program, os.Stdout)}
@@ -34,9 +35,9 @@ func (r *run) included(f func()) {
 	f()
 }
 
-// construct returns a new value of the type.
+// construct returns a new value of the type under test.
 func (r *run) construct() (subject reflect.Value) {
-	r.c.refused = true
+	r.c.refused = true // stays set if the constructor ends the test with t.Fatal
 	r.included(func() { subject = r.c.construct.Call(nil)[0] })
 	r.c.refused = false
 	return subject
@@ -45,7 +46,7 @@ func (r *run) construct() (subject reflect.Value) {
 // maxValueBytes bounds what the constructor of a generated test allocates. Each process makes hundreds of values.
 const maxValueBytes = 16 << 20
 
-// tryConstructor makes a value, and returns an error if that is too large.
+// tryConstructor calls the constructor once, and returns an error if it allocates more than maxValueBytes.
 func (c *checker) tryConstructor() error {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

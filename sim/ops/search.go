@@ -17,18 +17,21 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
+// Limits of a search under Go's native scheduler. It runs programs: generated sets of concurrent calls on the type
+// under test.
 const (
-	nativeTime      = time.Second
+	nativeTime      = time.Second            // the duration of the search
 	shortNativeTime = 200 * time.Millisecond // with -short
 	nativeRuns      = 200                    // runs of each program
-	minPrograms     = 10                     // tried before a test fails for lack of runs
+	minPrograms     = 10                     // tried before a test fails because no program could be run
 	replayTime      = 2 * time.Second        // for a program that the user repeats
 )
 
-// reduction bounds the real time in which a finding is reduced.
+// reduction bounds the real time for reducing a finding, which is the search for a simpler program that fails in the
+// same way.
 type reduction struct {
 	total          time.Duration
-	minTry, maxTry time.Duration // for one simpler program
+	minTry, maxTry time.Duration // bounds of the time for which one simpler program is run
 	minRounds      int           // rounds that run even after total has passed, so that a busy machine reduces as far
 }
 
@@ -36,8 +39,8 @@ var defaultReduction = reduction{
 	total: 10 * time.Second, minTry: 20 * time.Millisecond, maxTry: 300 * time.Millisecond, minRounds: 8,
 }
 
-// search runs programs under this machine's own scheduler, and returns the simplest program that is a finding. In a
-// child process that was started to run programs, search ends the test.
+// search runs programs under Go's native scheduler, or under the seeded scheduler in `windtunnel test`, and returns the
+// simplest program that fails. In a child process that was started to run programs, search ends the test.
 func (c *checker) search(ctx context.Context) (*program.Finding, progress, error) {
 	w, assigned := program.AssignedWork()
 	c.seeded = w.Seeded
@@ -105,8 +108,8 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 	return &reduced, total, nil
 }
 
-// outsideBubble is a message of the runtime about a goroutine, channel or timer that has no virtual time.
-// Stacks name package synctest, too, whatever the cause of a crash.
+// outsideBubble matches the runtime's message about a goroutine, channel or timer that is outside the synctest bubble,
+// and so has no virtual time. It matches only the message, because every stack names package synctest.
 var outsideBubble = regexp.MustCompile(`(panics?|fatal error): .*synctest`)
 
 // needsRealTime reports whether programs failed, or could not run, because goroutines, channels or timers from before

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-func TestASearchWhoseTimeIsOverStillRunsAProgram(t *testing.T) {
+// A program is a generated set of calls of the type under test. Even a search of 1 ns must run one.
+func TestExpiredSearchStillRunsOneProgram(t *testing.T) {
 	need.FineClock(t)
 	c := newChecker(t, func() *correct { return &correct{} }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))

@@ -12,10 +12,10 @@ type sequentialMode int
 
 const (
 	atRest       sequentialMode = iota // a call's background work finishes before the next call
-	noDelay                            // like atRest, but no virtual time passes
+	noDelay                            // like atRest, but only 1 ns of virtual time passes
 	prompt                             // the next call begins as soon as the previous call has returned
 	oneGoroutine                       // all calls are made by one goroutine
-	modes
+	modes                              // the number of the modes above
 
 	// These modes only show whether results depend on time: no time passes between the calls, or a long time.
 	noRest
@@ -32,6 +32,8 @@ func (c *checker) sequential(p program.Program, order []int, mode sequentialMode
 // within a call, and shorter than the deadlines in arguments.
 const blockTime = 100 * time.Millisecond
 
+// inOrder makes the program's calls: p.Before, then the calls of its goroutines (p.Beside) in the given order, and then
+// p.After.
 func (r *run) inOrder(order []int, mode sequentialMode) outcome {
 	p := r.p
 	return r.play(func() {
@@ -65,6 +67,7 @@ func (r *run) inOrder(order []int, mode sequentialMode) outcome {
 	})
 }
 
+// rest waits between two calls, as the mode says.
 func (r *run) rest(mode sequentialMode) {
 	switch mode {
 	case atRest:
@@ -79,7 +82,7 @@ func (r *run) rest(mode sequentialMode) {
 // sequence makes the calls of a sequential run.
 type sequence struct {
 	run   *run
-	all   *caller
+	all   *caller // makes the calls of Before and After
 	lanes []*lane
 }
 
@@ -95,7 +98,7 @@ func newSequence(r *run) *sequence {
 	return &sequence{run: r, all: &caller{run: r, subject: r.construct()}}
 }
 
-// shareOut gives each goroutine its part of the values that the first calls returned.
+// shareOut gives each goroutine its part of the values that the calls of Before have returned.
 func (s *sequence) shareOut() {
 	next := len(s.run.p.Before)
 	for g, calls := range s.run.p.Beside {

@@ -14,8 +14,9 @@ const moreSequentialRuns = 10
 // enough for a few hundred runs.
 const specifySteps = 20_000
 
-// specifyPlain reports a program's sequential results, for a plain test that does not import this package. It reports
-// twice: before and after the runs without time between the calls. These runs add results, but may crash the process.
+// specifyPlain reports the sequential results of a program (a generated set of calls). They become the expected results
+// of a plain Go test that does not import this package. It reports twice, because the last runs, which vary the time
+// between the calls, add results but may crash the process.
 func (c *checker) specifyPlain(p program.Program, report func(program.Specification)) {
 	found := program.Specification{File: c.file, Line: c.line}
 	for _, o := range c.operations {
@@ -44,7 +45,7 @@ func (c *checker) specifyPlain(p program.Program, report func(program.Specificat
 	report(c.described(found, s))
 }
 
-// described returns a specification with what the sequential runs did.
+// described returns found, completed with the results of the sequential runs in s.
 func (c *checker) described(found program.Specification, s *specification) program.Specification {
 	found.Left = s.left
 	for _, run := range s.runs {

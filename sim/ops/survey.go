@@ -12,23 +12,25 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// A hand-written test lists a few operations, and each program gets many schedules. A test that `windtunnel test
-// --types` generates has all methods of a type, so finding the right program is harder than finding its schedule. A
-// survey therefore runs many small programs a few times each. Hand-written tests get no survey, because released
-// failure files depend on their programs.
+// A program is a list of calls, some of them concurrent, that Check generates from the operations of a test. A
+// hand-written test lists a few operations, and each program gets many schedules. A test that `windtunnel test --types`
+// generates has all methods of a type, so finding the right program is harder than finding its schedule. A survey
+// therefore runs many small programs a few times each. Hand-written tests get no survey, because the failure files of
+// released versions depend on their programs.
 
 const (
 	surveyPrograms   = 64 // programs that one process runs
 	surveyRuns       = 6  // concurrent runs of one program
 	surveyRaceRuns   = 2  // like surveyRuns, with the race detector, which needs no exact schedule
 	surveyConcurrent = 4  // concurrent calls of a program; they have at most 12 sequential orders
-	surveyRarity     = 3  // see generator.rarity
+	surveyRarity     = 3  // how much rarer than usual repeated calls are; see generator.rarity
 	maxWarmUp        = 6  // the most calls that warmUp generates
 )
 
-// isGenerated reports whether --types has written the test. Such a test uses the relocated copy of this package that
-// the command adds to the build. A drafted test may use that copy too, so the test's name is also checked. Reading an
-// environment variable instead would add scheduling points to all other tests.
+// isGenerated reports whether --types has written the test. Such a test uses a copy of this package, which the command
+// adds to the build under another import path. A test that windtunnel has drafted for the user may use that copy too,
+// so the test's name is also checked. Reading an environment variable instead would add scheduling points to all other
+// tests.
 func (c *checker) isGenerated() bool {
 	return strings.HasPrefix(reflect.TypeFor[checker]().PkgPath(), program.Relocated) &&
 		strings.HasPrefix(c.t.Name(), program.GeneratedPrefix)
@@ -37,14 +39,14 @@ func (c *checker) isGenerated() bool {
 // survey is the work of one process on a generated test.
 type survey struct {
 	operations []Operation // the test's operations, except sleep
-	pairs      [][2]string
-	sleep      Operation // time.Sleep, if the test has it
+	pairs      [][2]string // pairs of operations that the test wants to be called concurrently
+	sleep      Operation   // time.Sleep, if the test has it
 }
 
 // newSurvey chooses the operations of a process. A process reports only its first failure, so half of the seeds leave
 // out half of the operations: a frequent failure then cannot hide the others (swarm testing).
 func (c *checker) newSurvey(seed uint64) *survey {
-	const minSwarm = 6
+	const minSwarm = 6 // with fewer operations, none is left out
 	s, random := &survey{}, rand.New(rand.NewPCG(seed, surveyPrograms))
 	omitted := random.Perm(len(c.operations))[:len(c.operations)/2]
 	if len(c.operations) < minSwarm || random.IntN(2) == 0 {
@@ -104,7 +106,7 @@ func (c *checker) screen(p program.Program, maxRuns int) (suspect []outcome, pas
 	return nil, passed
 }
 
-// prepare adds calls before the goroutines of a program, so that they meet a value that is in use.
+// prepare adds calls before the goroutines of a program start, so that they work on a value that is already in use.
 func (g *generator) prepare(p program.Program, s *survey) program.Program {
 	if g.rand.IntN(2) == 0 {
 		p.Before = append(p.Before, g.warmUp()...)

@@ -15,6 +15,8 @@ import (
 
 func newMap() *sync.Map { return &sync.Map{} }
 
+// surveying returns a checker that makes a survey. A survey runs many small generated programs a few times each, for
+// `windtunnel test --types`.
 func surveying(t *testing.T, seed uint64, construct any, operations ...any) *checker {
 	c := newChecker(t, construct, operations)
 	require.NoError(t, c.validate("", 0))
@@ -22,7 +24,6 @@ func surveying(t *testing.T, seed uint64, construct any, operations ...any) *che
 	return c
 }
 
-// A survey runs many small generated programs a few times each, for a test of `windtunnel test --types`.
 func TestSomeSurveysLeaveAnOperationOut(t *testing.T) {
 	without := 0
 	for seed := range uint64(100) {
@@ -39,6 +40,8 @@ func TestSomeSurveysLeaveAnOperationOut(t *testing.T) {
 	require.InDelta(t, 25, without, 12)
 }
 
+// Each goroutine of a program must acquire a value before it releases one, unless the program is a crowd (see
+// Program.Crowd). About a third of the programs sleep just before their concurrent calls.
 func TestASurveyPreparesItsCalls(t *testing.T) {
 	c := surveying(t, 1, newMap, First(time.Sleep),
 		Named("Acquire", func(*sync.Map) *int { return new(int) }), Named("Release", func(*int) {}))
@@ -60,6 +63,9 @@ func TestASurveyPreparesItsCalls(t *testing.T) {
 	require.Greater(t, longest, maxWarmUp)
 }
 
+// A suspicious run is a run that panics, for example. Each run constructs one value. In a case, earlier is the number
+// of runs before the program, panicsIn the number of the value whose use panics, and values the expected number of
+// values.
 func TestASurveyRunsAllSequentialOrdersOnlyAfterASuspiciousRun(t *testing.T) {
 	p, err := program.Parse("Use,Use;Use,Use")
 	require.NoError(t, err)

@@ -13,11 +13,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// sessions has random tokens, and lists them in the order of a map.
+// sessions is a type under test whose results vary even in sequential runs: it returns random tokens, and lists them in
+// the order of a map.
 type sessions struct {
 	mu     sync.Mutex
 	tokens map[string]bool
-	logins lostUpdate // counts wrongly
+	logins lostUpdate // a counter with a bug: concurrent calls lose updates
 }
 
 func newSessions() *sessions { return &sessions{tokens: map[string]bool{}} }
@@ -53,6 +54,7 @@ func TestResultsThatVaryAreNotCompared(t *testing.T) {
 	}
 }
 
+// Tokens varies, but the result of Logins does not, so the lost update is still found.
 func TestOtherResultsBesideThoseThatVaryAreCompared(t *testing.T) {
 	need.Long(t)
 	found, _ := find(t, newSessions, Named("Login", func(s *sessions) { s.CountedLogin() }), (*sessions).Tokens,
@@ -72,6 +74,8 @@ func TestACheckThatRunsNoProgramFails(t *testing.T) {
 	require.Empty(t, c.failure(nil, progress{}, nil))
 }
 
+// Sample returns true only once, in the concurrent run. That looks like a wrong result, until one of the further
+// sequential runs of judgeAndCount returns true, too.
 func TestARareResultIsNoFinding(t *testing.T) {
 	for _, text := range []string{"Sample", "Sample;Sample"} {
 		var untilRare atomic.Int64
@@ -89,6 +93,7 @@ func TestARareResultIsNoFinding(t *testing.T) {
 	}
 }
 
+// Get only returns nil, so Put never gets an argument and cannot be called. The report must name Put as not checked.
 func TestAnOperationWithoutItsArgumentIsNamed(t *testing.T) {
 	c := newChecker(t, newSessions, []any{
 		Named("Get", func(*sessions) *lostUpdate { return nil }), Named("Put", func(*sessions, *lostUpdate) {}),

@@ -8,17 +8,18 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// specification is what a program does sequentially.
+// specification is what a program, a generated set of calls of the type under test, does when its calls are made one at
+// a time. Concurrent runs are judged against it.
 type specification struct {
 	c      *checker
 	p      program.Program
-	orders [][]int
+	orders [][]int // the sequential orders; each lists the goroutine of each call in turn
 	runs   []sequentialRun
 	left   int // the largest number of goroutines after a sequential run
 
 	anyOrder     bool // results depend on more than the order of the calls
 	waits        bool // a call may wait for a later call, and takes effect some time after that
-	extended     bool // more runs have been made to explain a result
+	extended     bool // explainsAfterMoreRuns has made its runs in vain, and does not repeat them
 	withoutDelay bool // the orders have been run with less time between the calls, too
 	// varies has the calls whose results differ between equal sequential runs, once findVarying has run: they
 	// are random, or in the order of a map. They are not compared.
@@ -98,7 +99,7 @@ func (s *specification) repeatedWaits(o outcome) bool {
 	return false
 }
 
-// judge returns why no sequential order explains an outcome, or "".
+// judge returns the kind of failure if no sequential order explains a concurrent outcome, or else "".
 func (s *specification) judge(o outcome) program.Kind {
 	s.anyOrder = s.anyOrder || o.active
 	switch {
@@ -123,7 +124,8 @@ func (s *specification) judge(o outcome) program.Kind {
 	return ""
 }
 
-// explainsState reports whether the calls that ended in a state did so in one sequential order, too.
+// explainsState reports whether the calls that ended in a state (panicked, or still running) also do so in some
+// sequential order.
 func (s *specification) explainsState(o outcome, state callState) bool {
 	if !o.has(state) {
 		return true
@@ -137,8 +139,8 @@ func (s *specification) explainsState(o outcome, state callState) bool {
 }
 
 // waitsBeforeDeadline reports whether some sequential order leaves the same calls blocked as o, when it moves on from a
-// blocked call before any deadline expires. Ordinary sequential runs cannot show this: they wait for the whole Patience
-// before the next call.
+// blocked call before any deadline expires. Ordinary sequential runs cannot show this: they give a blocked call a long
+// virtual time (see Patience) before they make the next call.
 func (s *specification) waitsBeforeDeadline(o outcome) bool {
 	setsDeadline := slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool {
 		return slices.Contains(s.c.parameters(s.c.operation(call.Operation)), timeType)
@@ -181,7 +183,7 @@ func (s *specification) runWithoutDelay() {
 	}
 }
 
-// brokenPromise reports whether a call of an operation that always returns did not.
+// brokenPromise reports whether a call never returned although its operation is declared to always return.
 func (s *specification) brokenPromise(o outcome) bool {
 	for i, call := range s.p.Calls() {
 		if o.results[i].State == running && s.c.operation(call.Operation).returns {
@@ -191,6 +193,7 @@ func (s *specification) brokenPromise(o outcome) bool {
 	return false
 }
 
+// explains reports whether some sequential run has the results of o, in an order that real time allows.
 func (s *specification) explains(o outcome) bool {
 	return slices.ContainsFunc(s.runs, func(r sequentialRun) bool {
 		return s.equal(r.results, o.results) && s.allowedByTime(r, o)
@@ -221,8 +224,7 @@ func (s *specification) allowedByTime(r sequentialRun, o outcome) bool {
 	return true
 }
 
-// explainsBeginning reports whether all but the last calls have the results of a sequential order that real time
-// allows.
+// explainsBeginning is like explains, but ignores the final calls, which follow the concurrent calls (Program.After).
 func (s *specification) explainsBeginning(o outcome) bool {
 	beginning := len(o.results) - len(s.p.After)
 	return len(s.p.After) > 0 && slices.ContainsFunc(s.runs, func(r sequentialRun) bool {
@@ -243,7 +245,8 @@ func (s *specification) equal(a, b []result) bool {
 const (
 	// maxMoreRuns is the number of further sequential runs that are made before a result counts as wrong.
 	maxMoreRuns = 600
-	// promptRuns is the number of runs of each order in which goroutines may be late.
+	// promptRuns is the number of runs of each order in which a call does not wait for the background work of the
+	// previous call.
 	promptRuns = 8
 	// equalRuns is the number of runs, over all orders, that show which results vary; minEqualRuns is the minimum for
 	// each order.
@@ -268,8 +271,8 @@ func (s *specification) findVarying() {
 	}
 }
 
-// explainsAfterMoreRuns repeats the sequential runs, with more or less time between the calls: results may be random,
-// or depend on the order of a map, or on how far goroutines have come.
+// explainsAfterMoreRuns repeats the sequential runs, with more or less time between the calls, and reports whether they
+// then explain o. Results may be random, or depend on the order of a map, or on the progress of background goroutines.
 func (s *specification) explainsAfterMoreRuns(o outcome) bool {
 	if s.extended {
 		return s.explains(o)

@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// locksNatively has two tasks, one of which waits for a native lock that only the other can release.
+// locksNatively has two tasks, one of which waits for a lock that only the other can release. The lock is native: it is
+// a sync.Mutex, which the simulator does not control.
 func locksNatively(r *check.Run) {
 	w := r.World(sim.Config{StepLimit: time.Millisecond})
 	n := w.AddNode("n1", nil)
@@ -31,6 +32,7 @@ func locksNatively(r *check.Run) {
 	w.Run()
 }
 
+// The TestFixture tests fail on purpose. They do nothing unless goTest enables them by name, in a child process.
 func TestFixtureBlocked(t *testing.T) {
 	if fixture("blocked") {
 		simtest.Check(t, locksNatively)
@@ -73,7 +75,7 @@ func TestAssertionBeforeANativeBlockIsReportedOnce(t *testing.T) {
 	assert.NotContains(t, output, "left goroutines behind")
 }
 
-func TestNativeLockFailsItsTestAndOthersGoOn(t *testing.T) {
+func TestANativeLockFailsItsTestAndLaterTestsStillRun(t *testing.T) {
 	need.Long(t)
 	output, passed := goTest(t, module(t), "blocked,race,fixed", "-test.v",
 		"-test.run=^TestFixture(Blocked|Race)", "-sim.seed=7")

@@ -24,15 +24,15 @@ type Scenario struct {
 	Seeds int
 }
 
-// Budget distributes Options.For evenly over the scenarios that -run selects, one seed at a time, using all
-// cores. Each scenario gets at least Options.AtLeast runs, and is a subtest. Options.Scenario, Sometimes and
-// Faults are ignored: each scenario has its own. If the whole suite runs, the demands of the scenarios must be
-// met, and all scenarios together must meet Options.Rare, for which the calling test fails. If -run or a flag
-// selects only a part, the results are only logged.
+// Budget distributes Options.For evenly over the scenarios that -run selects, one seed at a time, using all cores. Each
+// scenario gets at least Options.AtLeast runs, and is a subtest. Options.Scenario, Sometimes and Faults are ignored:
+// each scenario has its own. If the whole suite runs, each scenario must reach its Sometimes, and its Faults must take
+// effect. The calling test also fails unless some scenario takes each branch of Options.Rare. If -run or a flag selects
+// only a part, these results are only logged.
 //
-// Budget returns one report per selected scenario, in order. Failures are reported in the subtests, which end after
-// the calling test function has returned. The first failure of a scenario also gets a line on the standard error when
-// it is found, and with go test -failfast it ends the search. At most three failures with the same key are shrunk.
+// Budget returns one report per selected scenario, in order. Failures are reported in the subtests, which end after the
+// calling test function has returned. The first failure of a scenario also gets a line on the standard error when it is
+// found, and with go test -failfast it ends the search. At most three failures with the same key are shrunk.
 func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 	t.Helper()
 	narrowed := o.narrowed()
@@ -95,8 +95,8 @@ func shareRuns(members []*member, atLeast int) (most int, choose func(open []int
 	}
 }
 
-// announceFailures returns a Campaign.Each that names the first failure of each scenario at once: its report waits for
-// all other scenarios. With -failfast, it calls stop.
+// announceFailures returns a Campaign.Each that names the first failure of each scenario at once, because the full
+// report has to wait for all other scenarios. With -failfast, it calls stop.
 func (s *suite) announceFailures(w io.Writer, stop func()) func(explore.Ran) {
 	announced := map[string]bool{}
 	return func(ran explore.Ran) {

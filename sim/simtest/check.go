@@ -44,10 +44,10 @@ func CheckWith(t *testing.T, o Options, body func(r *check.Run)) explore.Report 
 // suite is the common part of Check, Budget, Exhaust and FuzzCheck: scenarios, and how to run them.
 type suite struct {
 	options  Options
-	whole    bool // nothing was left out, so unmet demands are failures
+	whole    bool // no flag has narrowed the search, so unmet demands are failures
 	members  []*member
-	pipeline *findings.Pipeline
-	running  sync.Mutex // with Options.SeedCryptoRand, held by the run that uses crypto/rand
+	pipeline *findings.Pipeline // runs the search, and stores its failures
+	running  sync.Mutex         // with Options.SeedCryptoRand, held by the run that uses crypto/rand
 
 	number    int            // how many checks the test has made before this one
 	isStopped bool           // a failure has stopped the search, because of -failfast
@@ -57,10 +57,10 @@ type suite struct {
 // member is a scenario of a suite, with what is known about it so far.
 type member struct {
 	explore.Scenario
-	play     func(*check.Run)
-	test     string // the name of its test
-	demands  explore.Demands
-	seeds    int // the maximum number of schedules; 0: no limit
+	play     func(*check.Run) // the body of the scenario
+	test     string           // the name of its test
+	demands  explore.Demands  // the states and faults that its runs must reach
+	seeds    int              // the maximum number of schedules; 0: no limit
 	races    raceOption
 	unprobed string // why the scenario was not probed for real timers (see Options.Probed), or empty
 	finding
@@ -89,6 +89,7 @@ func (s *suite) where(meets func(*member) bool) []*member {
 	return slices.DeleteFunc(slices.Clone(s.members), func(m *member) bool { return !meets(m) })
 }
 
+// holds reports whether the scenario has no failure so far.
 func (m *member) holds() bool { return len(m.failures) == 0 }
 
 // run does what the flags and the environment ask for, and reports whether that was a search.
@@ -119,7 +120,7 @@ type finding struct {
 	report   explore.Report
 	failures []string
 	keptKey  string          // key of a failure from testdata/failures that has recurred
-	other    account.Account // runs that report does not count, such as findings.Replayed.Account
+	other    account.Account // the runs that the field report does not count, such as replays of kept failures
 
 	shrinking reportShrinking
 }
@@ -219,7 +220,8 @@ func (s *suite) explore(ctx context.Context, t *testing.T, members []*member, c 
 	}
 }
 
-// conclude adds the goroutines that the runs have left behind, checks the account, and writes the line of -sim.report.
+// conclude adds leaked goroutines to the scenario's failures, fails it if its account allows no pass, and appends its
+// line to the file of -sim.report.
 func (m *member) conclude(t *testing.T) {
 	t.Helper()
 	if m.holds() {

@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// The tests in this file run race(r, true): two tasks increment a number under a lock, which passes in every schedule.
+// raised does the same with any number of tasks.
 func TestCheckPassesWhenEveryScheduleHolds(t *testing.T) {
 	o := simtest.Options{Seeds: 50, Elsewhere: 3, TwinEvery: 10}
 	report := simtest.CheckWith(t, o, func(r *check.Run) { race(r, true) })
@@ -37,7 +39,7 @@ func TestBudgetGivesEveryScenarioItsMinimumRuns(t *testing.T) {
 	}
 }
 
-func TestAScenarioOfABudgetHasItsOwnSeeds(t *testing.T) {
+func TestAScenarioCanOverrideTheSeedCountOfBudget(t *testing.T) {
 	hold := func(r *check.Run) { race(r, true) }
 	var runs []int
 	for _, report := range simtest.Budget(t, simtest.Options{Seeds: 5}, []simtest.Scenario{

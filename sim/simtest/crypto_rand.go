@@ -33,8 +33,9 @@ func withSeededCryptoRand(body func(*check.Run)) func(*check.Run) {
 	}
 }
 
-// withSeededKeys returns a body for the control runs of -sim.doctor, whose process replaces rand.Reader. It also seeds
-// the functions that ignore that reader, such as ecdsa.GenerateKey, with one of the seeds for each run.
+// withSeededKeys returns a body for the control runs of the flag -sim.doctor, whose process replaces rand.Reader. The
+// body also seeds the functions that ignore that reader, such as ecdsa.GenerateKey. Each run uses the next of the
+// seeds.
 func withSeededKeys(body explore.Body, seeds []uint64) explore.Body {
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
 		if len(seeds) > 0 {

@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// sleepRandomly sleeps for a time that depends on crypto/rand, explicitly and implicitly, and returns it.
+// sleepRandomly sleeps for a time that depends on crypto/rand, both directly and through ecdsa.GenerateKey. It returns
+// that time.
 func sleepRandomly(r *check.Run) (slept time.Duration) {
 	w := r.World(sim.Config{})
 	w.Workload(w.AddNode("n1", nil), "sleep", func(env core.Env) {
@@ -42,6 +43,7 @@ func TestCryptoRandFollowsTheSeedOnlyInTheTestThatAsks(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) { require.Equal(r, original, rand.Reader) })
 }
 
+// This test does nothing, unless one of the tests below runs it in a child process.
 func TestFixtureCryptoRand(t *testing.T) {
 	if !fixture("crypto") {
 		return

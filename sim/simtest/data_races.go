@@ -14,10 +14,11 @@ import (
 
 // raceOption remembers whether a run of a scenario has looked for data races, or would with -race.
 type raceOption struct {
-	isSet    atomic.Bool
-	sharedAt atomic.Pointer[string] // the first explore.Outcome.SharedAt; nil if no run has one
+	isSet    atomic.Bool            // some run had data race detection enabled
+	sharedAt atomic.Pointer[string] // the first line at which test code shared memory without synchronization, or nil
 }
 
+// watch returns the scenario with a body that updates r after each run.
 func (r *raceOption) watch(s explore.Scenario) explore.Scenario {
 	body := s.Body
 	name, value := settings.DataRaces(detector.Built)
@@ -34,7 +35,7 @@ func (r *raceOption) watch(s explore.Scenario) explore.Scenario {
 	return s
 }
 
-// addGap lists the data races that were not checked.
+// addGap adds to the account the kinds of data races that were not checked, each with its remedy.
 func (r *raceOption) addGap(a *account.Account) {
 	r.addGapOfBuild(a, detector.Built, testing.CoverMode() != "")
 }

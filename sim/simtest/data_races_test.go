@@ -12,7 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestAPassNamesTheDataRacesThatItCannotSee(t *testing.T) {
+// A gap is something that a search has not checked. sharedAt is the line at which the test's own code has shared memory
+// between tasks, and hasCoverage says that the binary is built with -cover.
+func TestAPassingSearchReportsWhichDataRacesItCannotDetect(t *testing.T) {
 	gaps := func(sharedAt string, hasCoverage bool) []account.Gap {
 		var option raceOption
 		name, value := settings.DataRaces(detector.Built)

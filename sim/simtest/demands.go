@@ -14,14 +14,14 @@ import (
 // each round of additional schedules. Most demands are met after a few schedules, so the first rounds are short; the
 // later rounds keep more cores busy.
 const (
-	shortRound  = 4
-	shortRounds = 16
-	longRound   = 16
+	shortRound  = 4  // schedules in a short round
+	shortRounds = 16 // the number of short rounds
+	longRound   = 16 // schedules in each later round
 )
 
-// furtherRound returns the number of schedules of a round, and its TwinEvery, given the TwinEvery of the options. By
-// default a campaign runs its first seeds twice, which would take half of a short round. So only the first short round
-// repeats seeds.
+// furtherRound returns the number of schedules of a round, and its TwinEvery (every how many seeds one is run twice, to
+// check determinism), given the TwinEvery of the options. By default a campaign runs its first seeds twice, which would
+// take half of a short round. So only the first short round repeats seeds.
 func furtherRound(round, twinEvery int) (seeds, twins int) {
 	switch {
 	case round >= shortRounds:
@@ -90,8 +90,8 @@ func (s *suite) requireRare(t *testing.T) {
 	}
 }
 
-// askersOfUntaken returns the scenarios that have asked for the first rare branch that no run has taken, or all
-// scenarios if none has.
+// askersOfUntaken returns the scenarios that have reached the first rare branch that no run has taken, or all scenarios
+// if none has.
 func (s *suite) askersOfUntaken() []*member {
 	for _, b := range explore.RareBranches(s.reports(), s.options.Rare) {
 		if b.Taken == 0 && b.Asked > 0 && slices.Contains(s.options.Rare, b.Point) {
@@ -122,8 +122,8 @@ func (s *suite) reports() (all []explore.Report) {
 	return all
 }
 
-// isIdleDatagramFault reports whether a kind that the test does not ask for affects only UDP, and has affected nothing.
-// The default kinds include such faults, but most systems use no UDP.
+// isIdleDatagramFault reports whether a kind of fault is not demanded by the test, affects only UDP, and has had no
+// effect. The default kinds include such faults, but most systems use no UDP.
 func (m *member) isIdleDatagramFault(f explore.Fault) bool {
 	isOfUDP := func(k sim.FaultKind) bool { return k.Datagrams() && k.String() == f.Kind }
 	return f.Biting == 0 && !slices.Contains(m.demands.Faults, f.Kind) && slices.ContainsFunc(sim.EveryFault(), isOfUDP)

@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// paused has a node that a nemesis pauses. If its only task sleeps all the time, no pause has an effect.
+// paused is the body of a run with one node, which a nemesis pauses. The node's only task sleeps in a loop, for sleeps
+// each time. If it sleeps through the whole run, no pause has an effect.
 func paused(r *check.Run, sleeps time.Duration) {
 	w := r.World(sim.Config{})
 	n := w.AddNode("n1", func(core.Env) {})
@@ -76,7 +77,8 @@ func TestRareStateIsLookedForFurther(t *testing.T) {
 	assert.Less(t, report.Runs, 385, "it stops as soon as there is nothing to look for")
 }
 
-// shy is a run whose only node may take a rare branch at two points.
+// shy is the body of a run whose only node may take a rare branch at two points. rare is the value of sim.Config.Rare:
+// if it is empty, no rare branch is taken.
 func shy(r *check.Run, rare string) {
 	w := r.World(sim.Config{Rare: rare})
 	w.Workload(w.AddNode("n1", func(core.Env) {}), "work", func(env core.Env) {
@@ -142,7 +144,7 @@ func TestARareBranchThatCausesAFailureIsInTheReportAndTheFile(t *testing.T) {
 	assert.Contains(t, string(text), `"config rare bug n/small"`)
 }
 
-func TestOnlyScenariosThatAskForARareBranchRunFurther(t *testing.T) {
+func TestOnlyScenariosThatAskForARareBranchGetAdditionalRuns(t *testing.T) {
 	var others atomic.Int64
 	simtest.Budget(t, simtest.Options{Seeds: 1, Base: 2, TwinEvery: -1, Rare: []string{"n/small"}}, []simtest.Scenario{
 		{Name: "asks", Body: func(r *check.Run) { shy(r, "shy") }},

@@ -37,18 +37,18 @@
 //
 // The flags apply to every check. Relative paths start at the root of the module:
 //
-//	-sim.seed S        the base: the first seed of every check; the others follow from it
+//	-sim.seed S        the base seed: the first seed of every check, from which its other seeds follow
 //	-sim.seeds N       the number of schedules of each check
 //	-sim.strategy X    how choices are made; the only value is random
 //	-sim.replay FILE   replay a failure instead of searching; use it with -run
 //	-sim.until N       with -sim.replay: stop after step N and print the state of every node
-//	-sim.break TEXT    the same after the first event with a text, such as 'g1 pushed'
+//	-sim.break TEXT    like -sim.until, but stop after the first event with a text, such as 'g1 pushed'
 //	-sim.explain       with -sim.replay: also show the closest run that passes
 //	-sim.doctor        Check and Budget: do not search, explain why the base seed has several traces
 //	-sim.out DIR       the folder for failure files
 //	-sim.trace FILE    draw a failure as one page, a space-time diagram with the histories that were judged
 //	-sim.export F=FILE write a failure's trace for another tool, F being a format of package timeline
-//	-sim.shrink T      the maximum time for making a failure small; 0 for none. By default it is 10s,
+//	-sim.shrink T      the maximum time for shrinking a failure; 0 for none. By default it is 10s,
 //	                   or on a busy machine up to 10s of CPU time
 //	-sim.report FILE   append a line of JSON for every check
 //

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// diagnose implements -sim.doctor: it explains why the base seed has different traces in different runs.
+// diagnose implements -sim.doctor for the scenario m: it explains why the first seed (Options.Base) has different
+// traces in different runs.
 func (s *suite) diagnose(t *testing.T, m *member) {
 	t.Helper()
 	diagnosis, err := doctor.Diagnose(t.Context(), doctor.Case{
@@ -27,7 +28,7 @@ func (s *suite) diagnose(t *testing.T, m *member) {
 	}
 }
 
-// diverged describes a divergence, with the command that explains it.
+// diverged describes a divergence, two runs of one seed that differ, with the command that explains it.
 func (s *suite) diverged(m *member, d *explore.Divergence) string {
 	next := fmt.Sprintf("%s -sim.doctor -sim.seed=%d", testCommand(m.test), d.Seed)
 	return fmt.Sprintf("%v\nask why: %s\n%s", d, next, hints(m.test, vet.Divergence))

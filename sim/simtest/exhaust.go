@@ -22,8 +22,8 @@ type ExhaustOptions struct {
 	Most int
 	// For limits the real time. Zero means no limit.
 	For time.Duration
-	// Partial lets a test pass although it did not try every schedule, or could not judge every history in
-	// time, or reach a callback of World.After. By default such a test fails, because it claims to try everything.
+	// Partial lets a test pass although it did not try every schedule, could not judge every history in time, or never
+	// reached a callback of World.After. By default such a test fails, because it claims to try everything.
 	Partial bool
 }
 
@@ -62,7 +62,8 @@ func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explor
 	return done
 }
 
-// exhaust replays or searches, and adds what is wrong to the finding.
+// exhaust replays a failure file or runs the exhaustive search, and adds what is wrong to the failures of m, the test's
+// scenario.
 func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *check.Run)) explore.Exhausted {
 	t.Helper()
 	scenario, end := check.Repeated(o.Scenario, body)
@@ -91,7 +92,7 @@ func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *
 	}
 	m.report.Passed = max(done.Schedules-done.Unjudged-m.report.Failed, 0)
 	t.Log(done)
-	// An exhaustive search injects no fault, and says so.
+	// Faults that were not reached do not count: an exhaustive search injects no fault, and its report says so.
 	unreached := slices.IndexFunc(m.report.Unreached, func(s string) bool { return s != eventtext.UnreachedFaults })
 	switch {
 	case done.Found != nil:

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// torn fails if the second task runs between the two steps of the first, unless fixed is set.
+// torn runs two tasks of two steps each, and fails if the second task runs between the steps of the first. With fixed
+// set, the tasks do not yield between their steps.
 func torn(r *check.Run, fixed bool) {
 	w := r.World(sim.Config{})
 	n := w.AddNode("n1", nil)
@@ -37,6 +38,7 @@ func torn(r *check.Run, fixed bool) {
 	w.Run()
 }
 
+// The tests TestFixture* do nothing, unless another test runs them in a child process by goTest.
 func TestFixtureTorn(t *testing.T) {
 	if fixture("torn") {
 		simtest.Exhaust(t, func(r *check.Run) { torn(r, fixture("fixed")) })

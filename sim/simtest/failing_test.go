@@ -15,7 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// goTest runs fixtures of this binary in folder, which is a module of its own, and returns their output.
+// goTest runs fixtures, the deliberately failing tests of fixture_test.go, in a new process of this binary, and returns
+// their output. folder is a module of its own. enabled has the comma-separated switches that turn fixtures on and
+// select their variants.
 func goTest(t *testing.T, folder, enabled string, args ...string) (output string, passed bool) {
 	t.Helper()
 	self, err := os.Executable()
@@ -74,6 +76,7 @@ func TestFailureIsReportedAndReplayed(t *testing.T) {
 	assert.Contains(t, output, "replayed: gone")
 }
 
+// A history without an order is a history that is not linearizable.
 func TestHistoryWithoutAnOrderIsReportedAndDrawn(t *testing.T) {
 	folder := module(t)
 	search := []string{"-test.run=^TestFixtureStale$", "-sim.out=found", "-sim.trace=found.html"}
@@ -211,6 +214,8 @@ func TestUnknownStrategyIsAnError(t *testing.T) {
 	assert.Contains(t, output, `-sim.strategy: unknown strategy "lucky"; the only one is random`)
 }
 
+// In this and the following tests, a budget is a search in which several scenarios, each a subtest, share one number of
+// runs.
 func TestBudgetFailsInTheSubtest(t *testing.T) {
 	folder := module(t)
 	output, passed := goTest(t, folder, "budget", "-test.run=^TestFixtureBudget$", "-sim.out=found")

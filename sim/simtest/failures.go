@@ -40,7 +40,7 @@ func newSuite(o Options) *suite {
 	return s
 }
 
-// named returns the member with a name, or nil.
+// named returns the suite's member (a scenario with its results) that has the given name, or nil.
 func (s *suite) named(scenario string) *member {
 	return cmp.Or(s.where(func(m *member) bool { return m.Name == scenario })...)
 }
@@ -54,7 +54,8 @@ func (s *suite) strategy(t *testing.T) explore.Strategy {
 	return strategy
 }
 
-// addFailures shrinks the failure of a report, writes its file, and adds what is wrong to the finding.
+// addFailures shrinks the failure of a report, writes its file, and adds the descriptions of the failure and of any
+// nondeterminism to m.failures.
 func (s *suite) addFailures(t *testing.T, m *member, r explore.Report) {
 	t.Helper()
 	if r.Diverged != nil {
@@ -66,10 +67,12 @@ func (s *suite) addFailures(t *testing.T, m *member, r explore.Report) {
 	}
 }
 
-// maxShrunkOfKey bounds the time of a suite in which one mistake fails most scenarios.
+// maxShrunkOfKey is how many failures with the same key a suite shrinks. It bounds the time of a suite in which one
+// mistake fails most scenarios.
 const maxShrunkOfKey = 3
 
-// shrink writes the files of the failures of a report and of the replays before it, and describes the last one.
+// shrink shrinks the failures of a report and of the replays before it, and writes their files. It returns the key and
+// the description of the report's own failure or, if there is none, of the last failure.
 func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text string) {
 	t.Helper()
 	s.setFolder(t)
@@ -137,11 +140,11 @@ func outFolder(t testing.TB) (string, error) {
 	return filepath.Join(os.TempDir(), "windtunnel-failures"), nil
 }
 
-// Maximum numbers of similar schedules that are tried before a recorded failure counts as gone: for a file given by
-// -sim.replay, and for each failure kept in testdata/failures, which stays gone in most runs of the suite.
+// How many similar schedules are tried before a recorded failure counts as gone. The failures that are kept in
+// testdata/failures get fewer, because they are replayed in every run of the suite, and are usually fixed.
 const (
-	nearbyReplay = 200
-	nearbyKept   = 20
+	nearbyReplay = 200 // for the file given by -sim.replay
+	nearbyKept   = 20  // for each file in testdata/failures
 )
 
 // replay runs the file given by -sim.replay and fails t if it still fails in any way.
@@ -198,8 +201,8 @@ func (s *suite) replay(t *testing.T) {
 	finding{failures: []string{f.Story.Text() + draw(f)}}.reportTo(t)
 }
 
-// replayKept replays the files that a scenario has in testdata/failures of the package and of the module. It adds
-// the failures that have returned to the finding.
+// replayKept replays the files that a scenario has in testdata/failures of the package and of the module. It adds the
+// failures that occur again to m.failures.
 func (s *suite) replayKept(t testing.TB, m *member) {
 	t.Helper()
 	here := s.pipeline.Source

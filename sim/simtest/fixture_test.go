@@ -24,10 +24,11 @@ import (
 // examines the output.
 const fixtures = "SIMTEST_FIXTURES"
 
+// fixture reports whether the environment variable enables the fixture or option with this name.
 func fixture(name string) bool { return strings.Contains(os.Getenv(fixtures), name) }
 
-// raised runs tasks of one node that read a number, wait, and write it back incremented. Without a lock, an
-// update is lost whenever two tasks wait at the same time.
+// raised runs tasks of one node that read a number, wait, and write it back incremented. Without a lock, an update
+// is lost whenever two tasks wait at the same time.
 func raised(r *check.Run, tasks int, locked bool) {
 	w := r.World(sim.Config{})
 	n := w.AddNode("n1", func(core.Env) {})
@@ -86,6 +87,7 @@ func TestFixtureStale(t *testing.T) {
 	})
 }
 
+// TestFixtureSharedState is not deterministic: each run sleeps for a time that depends on the runs before it.
 func TestFixtureSharedState(t *testing.T) {
 	if !fixture("shared") {
 		return
@@ -117,6 +119,7 @@ func TestFixturePackageVariable(t *testing.T) {
 	})
 }
 
+// TestFixtureProcess is deterministic within a process, but its runs differ between processes.
 func TestFixtureProcess(t *testing.T) {
 	if !fixture("process") {
 		return
@@ -138,6 +141,7 @@ func TestFixtureLeak(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 3}, func(r *check.Run) { go func() { <-never }() })
 }
 
+// TestFixtureOuter makes the mistake of failing the outer testing.T in place of the run.
 func TestFixtureOuter(t *testing.T) {
 	if fixture("outer") {
 		simtest.Check(t, func(r *check.Run) { require.NotNil(t, nil) })

@@ -67,7 +67,8 @@ func (o Options) apply() (Options, error) {
 	return o, err
 }
 
-// narrowed reports whether a flag selects less than the whole suite, or something else.
+// narrowed reports whether a flag makes a check run fewer seeds than its options ask for, other seeds, or something
+// other than a search.
 func (o Options) narrowed() bool {
 	return *simFlags.seeds != 0 && *simFlags.seeds < max(o.AtLeast, o.Seeds) ||
 		*simFlags.replay != "" || *simFlags.doctor || *simFlags.strategy != "" || *simFlags.seed != 0
@@ -104,8 +105,8 @@ func (o Options) strategy() (explore.Strategy, error) {
 	return s, nil
 }
 
-// flagsVariable names the environment variable with flags for every package that defines them: go test ./...
-// -sim.seeds=500 fails in packages that do not.
+// flagsVariable names an environment variable that holds -sim.* flags. It exists because go test ./... -sim.seeds=500
+// fails in packages that do not define these flags.
 const flagsVariable = "WINDTUNNEL_SIM_FLAGS"
 
 // environmentError is the error in the flags of the environment, if any. The first check reports it.

@@ -25,7 +25,8 @@ func FuzzCheck(f *testing.F, body func(r *check.Run)) {
 }
 
 // FuzzScenarios is like FuzzCheck for several scenarios, among which the fuzzer chooses. Failure files have the name of
-// their scenario, so Budget, or a check of that name, replays them too. Sometimes and Faults are ignored.
+// their scenario, so [Budget], or a [Check] in a test of that name, replays them too. Scenario.Sometimes and
+// Scenario.Faults are ignored.
 func FuzzScenarios(f *testing.F, scenarios []Scenario) {
 	f.Helper()
 	if len(scenarios) == 0 {
@@ -55,8 +56,9 @@ type fuzzer struct {
 	reported findings.ByCause[[]string]
 }
 
-// newFuzzer also replays the failures in testdata/failures, unless the fuzzer or -sim.replay decides what runs. It
-// probes the scenarios of the seed corpus for real timers and stray goroutines.
+// newFuzzer returns a fuzzer for the scenarios. It first replays the failures in testdata/failures, unless -fuzz or
+// -sim.replay decides what runs. It also probes the scenarios of the seed corpus, which means checking that they use no
+// real timers and start no goroutines outside the simulator.
 func newFuzzer(f *testing.F, scenarios []Scenario) *fuzzer {
 	f.Helper()
 	o, err := (Options{}).apply()
@@ -114,6 +116,7 @@ func (z *fuzzer) run(t *testing.T, i int, data []byte) {
 	finding{failures: *wrong}.reportTo(t)
 }
 
+// deviating returns a strategy that makes a seed's random choices, except for the choices that deviations replace.
 func deviating(deviations []explore.Deviation) explore.Strategy {
 	return explore.Strategy{Name: "random with deviations", New: func(seed uint64) choice.Chooser {
 		return explore.Deviate(choice.NewSeeded(seed), deviations)

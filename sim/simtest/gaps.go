@@ -5,8 +5,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// collectGaps returns a body that counts its runs in the report, with what they have not checked. A campaign does that
-// by itself, but an exhaustive search does not. The runs must be sequential.
+// collectGaps returns a body that counts its runs in the report, with their gaps: what they have left unchecked. A
+// campaign does that by itself, but an exhaustive search does not. The runs must be sequential.
 func (f *finding) collectGaps(body explore.Body) explore.Body {
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
 		o := body(chooser, keep)
@@ -24,4 +24,5 @@ func (f *finding) collectGaps(body explore.Body) explore.Body {
 // alwaysPanicsText is the start of an error message. The name of an option completes it.
 const alwaysPanicsText = "nothing was checked: every run has ended during a panic; if your code recovers it, set "
 
+// alwaysPanics reports whether the runs have checked nothing, because they have ended during a panic.
 func (f finding) alwaysPanics() bool { return f.report.Panicked > 0 && f.account().IsVacuous() }

@@ -14,7 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestWhatNoRunHasCheckedIsNamed(t *testing.T) {
+// Each case leaves some work unfinished when the World ends. Its key is a pattern for what the account must say about
+// that work.
+func TestTheAccountNamesWhatNoRunHasChecked(t *testing.T) {
 	nap := func(env core.Env) { _ = env.Sleep(context.Background(), time.Minute) }
 	for want, prepare := range map[string]func(*check.Run, *sim.World){
 		`^$`: func(_ *check.Run, w *sim.World) {
@@ -65,6 +67,7 @@ func TestExhaustNamesWhatItHasNotChecked(t *testing.T) {
 	require.Regexp(t, `after the last step.*b/verify.*env.Rand`, strings.Join(m.account().Lines(), " "))
 }
 
+// A panic is pending if the run ends while a deferred call of the panicking task still waits.
 func TestAPendingPanicInEveryRunFailsUnlessItIsAllowed(t *testing.T) {
 	body := func(r *check.Run) {
 		w := r.World(sim.Config{})

@@ -9,10 +9,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// maxHints is the maximum number of mistakes that a test names.
+// maxHints is the maximum number of hints that a failing test prints.
 const maxHints = 5
 
-// hints returns a line for each mistake in the code of a test that can cause the given symptom.
+// hints returns a line for each mistake that windtunnel vet finds in the code of a test, and that can cause the given
+// symptom.
 func hints(test string, symptom vet.Symptom) string {
 	var b strings.Builder
 	function, _, _ := strings.Cut(test, "/")
@@ -26,8 +27,8 @@ func hints(test string, symptom vet.Symptom) string {
 	return b.String()
 }
 
-// hintsFor returns the hints for a failure. There are none unless a native goroutine or deadline has caused the
-// failure.
+// hintsFor returns the hints for the failure with a key. There are none unless its cause is a goroutine or a deadline
+// that was created outside of the simulator.
 func hintsFor(t testing.TB, key string) string {
 	switch {
 	case strings.HasPrefix(key, sim.KeyNoTask):

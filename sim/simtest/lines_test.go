@@ -21,7 +21,7 @@ import (
 )
 
 func TestAReportNamesTheDelayedLineAndWhatOvertookIt(t *testing.T) {
-	file, report := recorded(t)
+	file, report := recorded(t) // a shrunk failure of the program in survive_test.go
 	require.Regexp(t, `(?m)^g1/push is DELAYED at \+99ms, in
   survive_test.go:\d+  _ = env.Sleep\(.*Instant\(99\*time.Millisecond.*
   g1/level OVERTAKES at \+150ms, and continues from
@@ -38,7 +38,8 @@ type textFact string
 
 func (f textFact) AppendText(b []byte) []byte { return append(b, f...) }
 
-// lostWakeUp has an order whose sender is never notified, among idle tasks and the tasks of a node that has crashed.
+// lostWakeUp is a scenario in which the task that sends a shop's order waits for a signal that never comes. The
+// scenario also has idle tasks, and tasks of a node that has crashed, which the report must leave out.
 func lostWakeUp(r *check.Run) {
 	w := r.World(sim.Config{Stalls: sim.Quiet()})
 	serve := func(env core.Env) {
@@ -69,6 +70,7 @@ the last facts about it, without routine ones:
 	require.Equal(t, 1, strings.Count(text, " since +"), text)
 
 	searched := check.Execute(check.Settings{}, lostWakeUp)
+	// Sites, the source lines at which tasks wait, are recorded only with a trace.
 	require.Empty(t, searched.Sites, "a search does not pay for them")
 	require.Equal(t, searched.Hash, outcome.Hash)
 }

@@ -28,6 +28,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// This file tests programs that use real goroutines, timers or clocks, which a World does not control. In the table
+// harmful, report is a part of the expected report, and hasBug is the program, which fails its test by returning true.
+// needsProbe says that only a probe detects the program; see TestRapidAndFuzzTestsAreProbed.
+
 func nap(env core.Env, d time.Duration) { _ = env.Sleep(env.Context(), d) }
 
 // harmful has programs that return true in every real run, and false in a World that overlooks what they do. A comment
@@ -122,6 +126,7 @@ func inWorld(config sim.Config, hasBug func(core.Env) bool) func(*check.Run) {
 	}
 }
 
+// The TestFixture tests do nothing unless goTest enables them by name, in a child process.
 func TestFixtureNative(t *testing.T) {
 	for name, program := range harmful {
 		if fixture("native " + name) {

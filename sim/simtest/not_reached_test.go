@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestAFaultWithoutATargetPassesAndIsNamed(t *testing.T) {
+func TestAFaultThatCanAffectNoNodeIsReportedAsNotChecked(t *testing.T) {
 	scenario := check.Scenario("crash", func(r *check.Run) {
 		world := r.World(sim.Config{})
 		world.AddNode("n", nil)
@@ -30,7 +30,7 @@ func TestAFaultWithoutATargetPassesAndIsNamed(t *testing.T) {
 }
 
 // A kept failure is a failure file in testdata/failures, which each check replays before it searches.
-func TestAnotherFailureBesideAKeptOneIsReported(t *testing.T) {
+func TestAKeptFailureThatReplaysWithAnotherKeyIsReported(t *testing.T) {
 	failsAt := func(size int, key string) explore.Scenario {
 		return explore.Scenario{Name: "size", Body: func(c choice.Chooser, traced bool) explore.Outcome {
 			var drawn int
@@ -58,7 +58,7 @@ func TestAnotherFailureBesideAKeptOneIsReported(t *testing.T) {
 	require.Zero(t, m.account().Missing())
 }
 
-func TestChecksThatJudgeNothingInAnyRunAreNamed(t *testing.T) {
+func TestChecksThatAreVacuousInEveryRunAreReportedAsNotChecked(t *testing.T) {
 	scenario := check.Scenario("vacuous", func(r *check.Run) {
 		h := r.NewHistory()
 		r.Linearizable("early", model.Register(0), h, -1)

@@ -50,12 +50,12 @@ type Options struct {
 	// Rare lists points of the program (core.Env.Rare) at which some run must take the rare branch, otherwise
 	// the check fails. In a Budget, this applies to all scenarios together.
 	Rare []string
-	// AllowUnjudged lets a check pass although a history was not judged in the time given to Linearizable. By
-	// default such a check fails, because it is unknown whether the history holds. It also accepts that every run ends
-	// while a deferred call of a panic still waits.
+	// AllowUnjudged lets a check pass although the linearizability of a history was not decided in the time given to
+	// Linearizable. By default such a check fails. AllowUnjudged also lets a check pass if every run has ended in the
+	// middle of a panic, while a deferred call was still waiting.
 	AllowUnjudged bool
-	// Further is the maximum number of additional schedules that are run to reach what Sometimes and Faults
-	// name, before the check fails. The same number applies again to Rare. Zero means 384, a negative value
+	// Further is the maximum number of additional schedules that are run to reach the states of Sometimes and the
+	// faults of Faults, before the check fails. The same number applies again to Rare. Zero means 384, a negative value
 	// none.
 	Further int
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
-// pictures returns what the flags -sim.trace and -sim.export ask for.
+// pictures returns the files that the flags -sim.trace and -sim.export ask for. A picture is a file that shows a run,
+// as an HTML page or in an export format.
 func pictures() ([]findings.Picture, error) {
 	if *simFlags.export == "" {
 		return findings.Pictures(*simFlags.trace, "")
@@ -15,8 +16,8 @@ func pictures() ([]findings.Picture, error) {
 	return findings.Pictures(*simFlags.trace, "-sim.export", *simFlags.export)
 }
 
-// draw draws a failure as requested by the flags. It returns lines with the paths, or with the errors, which
-// must not hide the failure.
+// draw writes the pictures of a failure that the flags ask for, and returns a line with the path of each. An error
+// becomes a line too, so that it does not hide the failure.
 func draw(f findings.Failure) string {
 	wanted, err := pictures()
 	if err != nil {

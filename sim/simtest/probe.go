@@ -15,9 +15,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// defaultProbed is how many seeds of each scenario a probe runs by default; see beginCheck.
 const defaultProbed = 32
 
-// checksOf has the number of checks that each running test has begun.
+// checksOf has, for each running test, the number of checks (calls such as Check and Exhaust) that it has begun.
 var checksOf sync.Map
 
 // beginCheck numbers the check. A probe is a child process that runs some seeds of one check on a fake clock, to detect
@@ -42,7 +43,7 @@ func (s *suite) serveProbe(t *testing.T, request probe.Request) {
 	request.Serve(t, func(scenario string) func(*check.Run) { return s.named(scenario).play })
 }
 
-// requireProbed probes scenarios that no campaign searches. It ends the test if one fails.
+// requireProbed probes the scenarios (members of the suite) that no campaign searches. It ends the test if one fails.
 func (s *suite) requireProbed(t testing.TB, members []*member) {
 	t.Helper()
 	s.probe(t, members)
@@ -57,6 +58,7 @@ func (s *suite) requireProbed(t testing.TB, members []*member) {
 	}
 }
 
+// addProbeGap notes in the account what was not checked, if the scenario could not be probed.
 func (m *member) addProbeGap(to *account.Account) {
 	if m.unprobed != "" {
 		to.AddGap("real timers, and goroutines that nobody awaits", m.unprobed)

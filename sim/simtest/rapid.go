@@ -11,10 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Rapid lets rapid draw what a run does. Two draws determine the schedule of the run: a seed, and a few deviations from
-// the seed's choices. The body draws the rest from rt, such as operations and sizes, before its World runs, because
-// rapid cannot be used in simulated tasks. rapid shrinks and stores failures itself, with its own flags, so there is no
-// failure file.
+// Rapid lets the property-testing library pgregory.net/rapid draw what a run does. Two draws determine the schedule of
+// the run: a seed, and a few deviations from the seed's choices. The body draws the rest from rt, such as operations
+// and sizes, before its World runs, because rapid cannot be used in simulated tasks. rapid shrinks and stores failures
+// itself, with its own flags, so there is no failure file.
 func Rapid(t *testing.T, body func(rt *rapid.T, r *check.Run)) {
 	t.Helper()
 	o, err := (Options{}).apply()

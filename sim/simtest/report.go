@@ -16,15 +16,17 @@ type reportLine struct {
 	Scenario string `json:"scenario"`
 	BaseSeed uint64 `json:"base_seed"`
 	Runs     int    `json:"runs"`
-	// Index of the failing run, from 1; 1 for a failure from testdata/failures; 0: none.
+	// FailedAt is the index of the failing run, from 1. It is 1 for a failure from testdata/failures, and 0 if no run
+	// has failed.
 	FailedAt int    `json:"failed_at"`
 	Key      string `json:"key"` // the key of the failure; empty if there is none
 
 	Account   account.Account `json:"account,omitzero"`
 	Shrinking reportShrinking `json:"shrinking,omitzero"` // missing if no failure was shrunk
-	// Replayed is the failure of -sim.replay, which writes no file.
+	// Replayed is the failure that -sim.replay has reproduced. It is reported here, because a replay writes no failure
+	// file.
 	Replayed *explore.FileFailure `json:"replayed,omitempty"`
-	// Similar is another failure that a similar schedule has had, if the replay passes.
+	// Similar is set if the replay passes, but a similar schedule has another failure.
 	Similar *explore.FileFailure `json:"similar,omitempty"`
 	// Unfollowed reports that the replay passes, but that its file no longer fits the code. The test then fails.
 	Unfollowed bool `json:"unfollowed,omitempty"`
@@ -42,7 +44,7 @@ type reportShrinking struct {
 // reportMutex prevents concurrent checks from mixing their lines.
 var reportMutex sync.Mutex
 
-// appendReport appends a finding to the report file, if there is one.
+// appendReport appends the result of checking one scenario to the report file, if there is one.
 func appendReport(f finding) error {
 	line := reportLine{
 		Scenario: f.report.Scenario, BaseSeed: f.report.Base, Runs: f.report.Runs, Shrinking: f.shrinking,

@@ -17,6 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// A TestFixture function fails on purpose, and does nothing unless it is enabled. Other tests run it in a child process
+// with goTest, and check its output.
 func TestFixturePowerCut(t *testing.T) {
 	if !fixture("power") {
 		return

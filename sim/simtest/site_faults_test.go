@@ -16,6 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// searchSites runs body with the given number of seeds, and returns the report. Most bodies in this file use site
+// faults: the World delays or fails an operation at a chosen call site (see sim.SiteFaults).
 func searchSites(t *testing.T, seeds int, body func(*check.Run)) explore.Report {
 	t.Helper()
 	campaign := explore.Campaign{Scenarios: []explore.Scenario{check.Scenario("sites", body)}, Base: 1, Seeds: seeds}
@@ -31,7 +33,9 @@ func reportOf(t *testing.T, r explore.Report) string {
 	return story.Story{Outcome: r.Found[0].Outcome, Choices: r.Found[0].File.Choices}.Text()
 }
 
-// staleWrite confirms a term when its write completes. A new term takes longer than any random stall.
+// staleWrite returns a scenario in which a node starts a write, here a sleep, and confirms its leadership term when the
+// write completes. Unless isFenced is set, the run fails if the term has changed meanwhile. An election takes longer
+// than any random stall, so only a site fault can delay the write for long enough.
 func staleWrite(isFenced bool) func(*check.Run) {
 	return func(r *check.Run) {
 		w, term := r.World(sim.Config{Stalls: sim.Quiet()}), 1
@@ -65,6 +69,7 @@ func TestSiteFaultsDelayAWriteUntilTheTermChanges(t *testing.T) {
 		explore.DescribeSiteFaults([]explore.Report{fenced}))
 }
 
+// putFirst puts a value into a large, empty mailbox. Only an injected fault makes that fail.
 func putFirst(env core.Env) bool { return core.NewMailbox[int](env.NewSignal(), 1000).Put(1) }
 
 func TestAFullMailboxIsNotInjectedAtExcludedSites(t *testing.T) {
@@ -135,6 +140,8 @@ func TestAPublishedValueMustNotChange(t *testing.T) {
 		next  *snapshot
 		reads atomic.Int64
 	}
+	// merge publishes a snapshot, changes what copyOf returns for one of its rows, and then publishes others more
+	// values. slices.Clip does not copy, so with it the published snapshot changes.
 	merge := func(copyOf func([]int) []int, others int) func(*check.Run) {
 		return func(r *check.Run) {
 			w := r.World(sim.Config{CheckPublished: true})

@@ -20,11 +20,11 @@ type edits struct {
 	noise   bool   // unrelated changes: another node, more tasks, more draws, more packets
 	waits   int    // additional waits in the failing task, before the failure
 	renames string // new name of the failing task
-	fixes   bool
+	fixes   bool   // the bug is fixed
 }
 
-// stale is a program whose push task reads a level, waits until +99ms, and pushes according to what it read.
-// The level rises at +150ms, so the failure needs a wait that ends very late.
+// stale returns a program with a stale read. Its push task reads a backpressure level, waits until +99ms, and pushes
+// according to what it read. The level rises at +150ms, so the failure needs a wait that ends very late.
 func stale(e edits) func(r *check.Run) {
 	return func(r *check.Run) {
 		name := "push"
@@ -59,6 +59,7 @@ func stale(e edits) func(r *check.Run) {
 	}
 }
 
+// noise adds a choice, tasks and a node that have nothing to do with the failure.
 func noise(w *sim.World, r *check.Run, g *sim.Node) {
 	check.Draw(r, "noise", 1, 2, 3)
 	w.Workload(g, "aside", func(env core.Env) {

@@ -18,8 +18,8 @@ func TestOnlyATimeoutCutsASearchShort(t *testing.T) {
 	for _, search := range []struct {
 		name        string
 		ctx         context.Context
-		ran, wanted int
-		want        []string
+		ran, wanted int      // numbers of schedules; wanted is 0 if the test has set none
+		want        []string // the warnings
 	}{
 		{"all ran", context.Background(), 100, 100, nil},
 		{"all ran in the last moment", ended(errTimeout), 100, 100, nil},

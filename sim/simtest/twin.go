@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// rerunRequest returns the request if another process started this one to rerun seeds.
+// rerunRequest returns the request of the parent process, if that has started this process to rerun seeds. This file
+// has both sides of that check, which shows whether a seed gives the same trace in two processes.
 func rerunRequest(t *testing.T) (explore.RerunRequest, bool) {
 	t.Helper()
 	request, is, err := explore.RerunRequested()
@@ -21,8 +22,8 @@ func rerunRequest(t *testing.T) (explore.RerunRequest, bool) {
 	return request, is
 }
 
-// serve answers a request if it is for this scenario, and then ends the process: the rest of the test expects
-// the results of a search.
+// serve reruns the seeds of a request if it is for this scenario. It then ends the process, because the rest of the
+// test expects the results of a search.
 func serve(t *testing.T, request explore.RerunRequest, scenario explore.Scenario) {
 	t.Helper()
 	if request.Scenario != scenario.Name {
@@ -51,7 +52,7 @@ func (s *suite) compareProcesses(t *testing.T, m *member) []string {
 	return nil
 }
 
-// searchedBefore has the tests and scenarios that a check of this process has searched.
+// searchedBefore is the set of the pairs (test name, scenario name) that this process has already searched.
 var searchedBefore sync.Map
 
 // maxElsewhere is how long another process may take to repeat a failing seed.
@@ -62,7 +63,8 @@ const maxElsewhere = time.Minute
 func (s *suite) confirmElsewhere(t *testing.T, m *member) []string {
 	t.Helper()
 	r, strategy := m.report, s.strategy(t)
-	// Confirm only the first check with this name: the other process would run that check in place of a later check.
+	// Confirm only the first search of this scenario in this test: the other process reruns the first search that it
+	// reaches, and so would never reach a later one.
 	_, again := searchedBefore.LoadOrStore([2]string{m.test, r.Scenario}, true)
 	if again || len(r.Found) == 0 || fuzzing() {
 		return nil

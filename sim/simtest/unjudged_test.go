@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// endless judges a history for which every order would have to be tried: nobody ever wrote the value that is
-// compared.
+// endless is a scenario whose linearizability check runs out of time, so its history stays unjudged. The check would
+// have to try every order of 60 writes, because none of them wrote the value that the successful CompareAndSet expects.
 func endless(r *check.Run) {
 	r.World(sim.Config{}).Run()
 	h := r.NewHistory()
@@ -28,6 +28,7 @@ func endless(r *check.Run) {
 	r.Linearizable("the register", model.Register(0), h, time.Millisecond)
 }
 
+// The fixture tests do nothing unless goTest runs them in a child process, with "unjudged" among its options.
 func TestFixtureUnjudged(t *testing.T) {
 	if fixture("unjudged") {
 		simtest.CheckWith(t, simtest.Options{Seeds: 3, AllowUnjudged: fixture("allowed")}, endless)

@@ -24,10 +24,10 @@ const (
 	Memory      = vet.Memory
 )
 
-// Quick reads the files of a folder, with tests, and reports the commonest mistakes in the tasks of a World: native
-// timers, go statements and random numbers in functions that take a core.Env, and package variables that these
-// functions use and that are drawn when the process starts. It takes milliseconds, because it needs no types: a
-// test can name the likely cause when something is odd. [Packages] finds much more.
+// Quick reads the files of a folder, with tests, and reports the commonest mistakes in the tasks of a World. These are
+// native timers, go statements and random numbers in functions that take a core.Env, and their use of package variables
+// that get a random value when the process starts. Quick takes milliseconds, because it needs no type checking, so a
+// test can call it to name the likely cause of nondeterminism. [Packages] finds much more.
 func Quick(folder string) []Finding { return vet.Quick(folder) }
 
 // InWorld reports whether a comment above the package clause contains //simvet:world: the file runs inside a

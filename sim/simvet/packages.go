@@ -60,8 +60,8 @@ func Packages(config Config) ([]Finding, error) {
 	return vet.CheckAll(compiled, selection, config.Dir), errors.Join(broken...)
 }
 
-// loadPackages is packages.Load, but never returns nothing without an error. A go.mod that needs "go mod tidy" is
-// completed in a copy.
+// loadPackages is like packages.Load, but returns an error if there is no package. If go.mod needs "go mod tidy", it
+// loads the packages with a temporary copy of go.mod, which the go command may update.
 func loadPackages(config *packages.Config, patterns []string) ([]*packages.Package, error) {
 	loaded, err := packages.Load(config, patterns...)
 	if err != nil || len(loaded) > 0 {

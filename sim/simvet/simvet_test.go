@@ -12,9 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The testdata checks these rules: each finding names what replaces the symbol; a range over a map may only collect;
-// package variables that nobody writes are allowed; and an exception needs a reason and a finding to cover. The
-// packages are loaded together: loading takes most of the time, because their dependencies are checked from source.
+// The testdata checks these rules: each finding names what replaces the symbol; a range over a map may only collect its
+// elements; package variables that nobody writes are allowed; and a //simvet:allow comment needs a reason and a finding
+// to cover. The packages are loaded together: loading takes most of the time, because their dependencies are checked
+// from source.
 func TestFindingsMatchTestdata(t *testing.T) {
 	need.Long(t)
 	analysistest.Run(t, analysistest.TestData(), Analyzer, "planted", "maps1", "vars", "excused")

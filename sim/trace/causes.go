@@ -5,8 +5,9 @@ import "math/bits"
 // blockEvents is the number of consecutive events in a causeBlock.
 const blockEvents = 1 << 10
 
-// causeBlock stores the causes and lanes of consecutive events, so that causes can be followed during the run. It
-// avoids a pointer per event, which the garbage collector would scan, and which would keep ended tasks in memory.
+// causeBlock stores, for each of several consecutive events, the ID of the event that caused it, and its lane: the node
+// or task to which it happened. So causes can be followed during the run. The block avoids a pointer per event, which
+// the garbage collector would scan, and which would keep ended tasks in memory.
 type causeBlock struct {
 	names  []string // the names of the lanes that occur in the block
 	causes [blockEvents]uint64
@@ -23,6 +24,7 @@ func (r *Recorder) RememberCauses(limit int) {
 	r.causes, r.block = make([]*causeBlock, r.maxCauses/blockEvents+2), nil
 }
 
+// remember stores the cause and the lane of the current event.
 func (r *Recorder) remember(cause uint64, lane *Lane) {
 	i := r.count % blockEvents
 	if i == 0 || r.block == nil {

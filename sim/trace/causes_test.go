@@ -8,7 +8,7 @@ import (
 )
 
 func TestCausesOfTheNewestEventsAreRemembered(t *testing.T) {
-	for _, before := range []uint64{0, 10, 3000, 9000} { // events before causes are kept
+	for _, before := range []uint64{0, 10, 3000, 9000} { // the number of events before RememberCauses is called
 		t.Run(fmt.Sprint(before), func(t *testing.T) {
 			const limit = 4096
 			r := NewRecorder(0)

@@ -11,12 +11,12 @@ type Choice struct {
 	Event  uint64        `json:"event"`  // the ID of the event that made it; 0 before the first
 	World  int           `json:"world"`  // which of the run's Worlds made it, from 0
 	At     time.Duration `json:"at"`     // when its effect begins
-	Lane   string        `json:"lane"`   // what it affects
+	Lane   string        `json:"lane"`   // the node or task that it affects, as in Event
 	Text   string        `json:"text"`   // what it decided: "is delayed by 100ms"
 }
 
-// Alike reports whether two choices have the same description: they are about one thing, such as a fault's
-// place and length.
+// Alike reports whether two choices have the same description. They are then parts of one decision, such as where a
+// fault begins and how long it lasts.
 func (c Choice) Alike(d Choice) bool {
 	return c.World == d.World && c.At == d.At && c.Lane == d.Lane && c.Text == d.Text
 }

@@ -58,7 +58,7 @@ type Event struct {
 	ID    uint64        `json:"id"`             // its number in the run, from 1; 0 for a log line
 	Step  uint64        `json:"step"`           // the step in which it happened, from 1; 0 before the first
 	At    time.Duration `json:"at"`             // virtual time since the run began
-	Lane  string        `json:"lane"`           // "g1" or "g1/push"
+	Lane  string        `json:"lane"`           // the node, or the node and its task: "g1" or "g1/push"
 	Kind  Kind          `json:"kind"`           //
 	Cause uint64        `json:"cause"`          // the ID of the event that caused it; 0 if nothing did
 	Text  string        `json:"text,omitempty"` // what happened, in a few words

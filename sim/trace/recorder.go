@@ -31,13 +31,13 @@ type Recorder struct {
 	events []Event
 	oldest int // index of the oldest event, once the ring buffer is full
 
-	causes      []*causeBlock // a ring of the newest events; nil unless requested
+	causes      []*causeBlock // a ring with the causes and lanes of the newest events; nil before RememberCauses
 	block       *causeBlock   // the block that holds the last event
 	maxCauses   uint64        // the number of events that are remembered
 	causesAfter uint64        // the ID of the last event before RememberCauses was called
 
 	choices []Choice
-	chosen  map[string]int // key to place in choices
+	chosen  map[string]int // the index in choices, by the key of a choice
 }
 
 // NewRecorder returns a recorder that keeps the last keep events: 0 keeps none, All keeps every event.
@@ -52,7 +52,8 @@ func (r *Recorder) Hash() uint64 { return r.hash }
 // Count returns the number of events so far. It is also the ID of the last one.
 func (r *Recorder) Count() uint64 { return r.count }
 
-// Add hashes an event and returns its ID. x and y are numbers that belong to it; they are only hashed.
+// Add hashes an event and returns its ID. cause is the ID of the event that caused it. x and y are details of the
+// event; they are only hashed.
 func (r *Recorder) Add(step uint64, at time.Duration, lane *Lane, kind Kind, cause, x, y uint64) uint64 {
 	r.count++
 	if r.causes != nil {
@@ -83,7 +84,7 @@ func (r *Recorder) Describe(text string) {
 	}
 }
 
-// Stand sets the stack of the last event.
+// Stand sets the call stack of the last event: where its task stood when the event happened.
 func (r *Recorder) Stand(stack []uintptr) {
 	if last := r.last(); last != nil {
 		last.Stack = stack

@@ -25,6 +25,7 @@ func TestALaterChoiceReplacesTheChoiceWithItsKey(t *testing.T) {
 	}
 }
 
+// Choices are alike if their World, time, lane and text are equal. Their keys, answers and steps do not matter.
 func TestChoicesAreAlikeByTheirDescriptionOnly(t *testing.T) {
 	for other, want := range map[Choice]bool{
 		{Key: "a 0", Answer: 1, Step: 2, Event: 3}: true,
@@ -56,7 +57,7 @@ func TestSinceCountsLogLinesAndAcceptsAnyIndex(t *testing.T) {
 
 func TestAStackBelongsToTheLastEventAndIsNotHashed(t *testing.T) {
 	r, lane := NewRecorder(2), NewLane("a")
-	r.Stand([]uintptr{1}) // There is no event yet.
+	r.Stand([]uintptr{1}) // Stand attaches a stack to the last event, but there is no event yet.
 	for step := range uint64(3) {
 		r.Add(step, 0, &lane, Step, 0, 0, 0)
 	}

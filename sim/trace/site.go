@@ -4,8 +4,8 @@ import "time"
 
 // Site says where in its code a task waited, or acted. It is not an event: it is neither numbered nor hashed.
 type Site struct {
-	World int // which of the run's Worlds it is in, from 0
-	Lane  string
+	World int    // which of the run's Worlds it is in, from 0
+	Lane  string // the node or task, as in Event: "g1" or "g1/push"
 	Step  uint64
 	At    time.Duration
 	Stack []uintptr // as returned by runtime.Callers; shared, and valid only in this process

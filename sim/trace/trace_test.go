@@ -13,14 +13,14 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// entry is one call of a Recorder.
+// entry has the arguments with which one event is recorded.
 type entry struct {
-	log   bool
+	log   bool // use Recorder.Log instead of Recorder.Add
 	step  uint64
 	at    time.Duration
-	lane  string
+	lane  string // where the event happens: "node" or "node/task"
 	kind  Kind
-	cause uint64
+	cause uint64 // the ID of the event that caused this event
 	x, y  uint64
 	bytes []byte
 	text  string
@@ -43,6 +43,7 @@ func entries() *rapid.Generator[[]entry] {
 	}))
 }
 
+// feed records all entries in r, and returns r.
 func feed(r *Recorder, all []entry) *Recorder {
 	for _, e := range all {
 		lane := NewLane(e.lane)

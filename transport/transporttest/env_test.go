@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/transport/transporttest"
 )
 
-// recording is a test that keeps its errors, and does not fail.
+// recording is a testing.T that records its errors instead of failing.
 type recording struct {
 	*testing.T
 	errors []any

@@ -13,7 +13,7 @@ import (
 )
 
 func TestNATS(t *testing.T)            { jetStream(t, "always") }
-func TestNATSWithoutSync(t *testing.T) { jetStream(t, `"2m"`) } // the default
+func TestNATSWithoutSync(t *testing.T) { jetStream(t, `"2m"`) } // NATS's default sync interval
 
 const natsConfig = `
 server_name: %s
@@ -21,6 +21,7 @@ jetstream { store_dir: /var/lib/nats, sync_interval: %s }
 cluster { name: test, listen: 0.0.0.0:6222, routes: [nats://a:6222, nats://b:6222, nats://c:6222] }
 `
 
+// jetStream checks that a replicated stream keeps every acknowledged message through power cuts and partitions.
 func jetStream(t *testing.T, syncInterval string) {
 	c := cluster.New(t)
 	var nodes []*cluster.Node
@@ -53,7 +54,8 @@ func jetStream(t *testing.T, syncInterval string) {
 	})
 }
 
-// withJetStream uses a new connection, so that no call waits for a machine that has lost the old one.
+// withJetStream calls use with a new connection, so that no call waits for a server that has lost an earlier
+// connection.
 func withJetStream(use func(jetstream.JetStream) error) error {
 	connection, err := nats.Connect("nats://a,nats://b,nats://c", nats.NoReconnect())
 	if err != nil {

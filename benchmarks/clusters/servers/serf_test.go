@@ -50,6 +50,7 @@ func serf(t *testing.T, argsOf func(name string) []string) {
 	retry(t, "do not find each other", func(context.Context) error { return allKnowAll() })
 }
 
+// allKnowAll returns an error unless every agent lists all agents as alive.
 func allKnowAll() error {
 	for _, name := range names {
 		if err := withAgent(name, func(agent *client.RPCClient) error {

@@ -65,7 +65,8 @@ const (
 	patience    = 3 * time.Minute // much longer than any fault
 )
 
-// retry calls a function until it succeeds. If it never does, the test fails with a verdict.
+// retry calls a function until it succeeds. If it never does, the test fails. verdict completes the sentence "the
+// servers ..." in the failure's message.
 func retry(t *testing.T, verdict string, call func(context.Context) error) {
 	t.Helper()
 	var err error

@@ -1,4 +1,5 @@
-// Package stores checks third-party embedded stores. Each folder has the program for one store.
+// Package stores checks that third-party embedded stores keep their data through power cuts; see cluster.Store. Each
+// folder has the program for one store.
 package stores
 
 import (

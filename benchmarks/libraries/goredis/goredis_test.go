@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// A command gets its own reply, or an error of the network. The clients are short-lived, and have default options.
+// A command gets its own reply, or a network error. The clients are short-lived, and have default options.
 func TestRepliesBelongToTheirCommands(t *testing.T) {
 	c := cluster.New(t)
 	address := c.Redis("cache").Address()

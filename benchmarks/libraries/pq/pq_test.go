@@ -19,7 +19,7 @@ func TestExecRunsAtMostOnce(t *testing.T) {
 	})
 }
 
-// On a single connection, database/sql repeats nothing.
+// TestFixed is the corrected form of the test above: on a single connection, database/sql repeats no statement.
 func TestFixed(t *testing.T) {
 	checkAtMostOnce(t, func(db *sql.DB, n int) error {
 		conn, err := db.Conn(t.Context())

@@ -16,6 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/ops"
 )
 
+// The tests of this file are negative controls: ops.Check calls the methods of third-party types without known bugs
+// concurrently, and must report nothing.
 func TestLRU(t *testing.T) {
 	type cache = lru.Cache[string, int]
 	ops.Check(t, func() *cache { c, _ := lru.New[string, int](2); return c },
@@ -69,7 +71,7 @@ func upsert(m cmap.ConcurrentMap[string, int], key string, value int) int {
 
 func TestFreeCache(t *testing.T) {
 	type cache = freecache.Cache
-	forever := ops.Arg(func(int) int { return 0 })
+	forever := ops.Arg(func(int) int { return 0 }) // the expiry of each entry: 0 means never
 	ops.Check(t, func() *cache { return freecache.NewCache(0) },
 		(*cache).Set, (*cache).Get, (*cache).GetOrSet, (*cache).Del, (*cache).EntryCount, (*cache).Clear, forever,
 		ops.Arg(func(choice int) []byte { return []byte("abcd")[:1+choice%4] }))

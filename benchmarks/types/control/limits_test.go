@@ -23,6 +23,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/ops"
 )
 
+// The tests of this file run ops.Check on limiters, pools and similar types of widely used libraries. These types are
+// taken to be correct, so a finding here is a false alarm.
 func TestErrgroup(t *testing.T) {
 	type group = errgroup.Group
 	ops.Check(t, func() *group { g := &group{}; g.SetLimit(2); return g },

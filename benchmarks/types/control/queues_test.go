@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/ops"
 )
 
+// The tests of this file are negative controls: ops.Check calls the methods of third-party types without known bugs
+// concurrently, and must report nothing.
 func TestUMPSCQueue(t *testing.T) {
 	type line = xsync.UMPSCQueue[int]
 	ops.Check(t, xsync.NewUMPSCQueue[int], (*line).Enqueue, ops.Once((*line).Dequeue))
@@ -22,6 +24,7 @@ func TestPriorityQueue(t *testing.T) {
 		(*line).Len, (*line).Disposed, (*line).Dispose, ops.Arg(func(choice int) queue.Item { return number(choice) }))
 }
 
+// number is an item of the priority queue.
 type number int
 
 func (n number) Compare(other queue.Item) int { return int(n - other.(number)) }

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/ops"
 )
 
+// The tests of this file run ops.Check on types of the standard library. These types are taken to be correct, so a
+// finding here is a false alarm.
 func TestSyncMap(t *testing.T) {
 	ops.Check(t, func() *sync.Map { return &sync.Map{} }, (*sync.Map).Load, (*sync.Map).Store, (*sync.Map).LoadOrStore,
 		(*sync.Map).LoadAndDelete, (*sync.Map).Delete, (*sync.Map).Swap, (*sync.Map).CompareAndSwap,

@@ -20,6 +20,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/ops"
 )
 
+// Each test of this file runs ops.Check on an event bus, a scheduler or a similar type of a public module. ops.Check
+// calls the listed methods concurrently, and looks for bugs.
 func TestEventBus(t *testing.T) {
 	handler := func() {}
 	ops.Check(t, eventbus.New,

@@ -40,16 +40,16 @@ func NewCalls(env core.Env, onCall, onReturn func(Call), onRespond func(_, _ wir
 
 // Owed is a call that a task has to repeat until it gets a response.
 type Owed struct {
-	Name, Task string
-	Is         func(Call) bool
-	Needless   func() bool // reports that nobody needs the response any more
-	Awaited    func() bool // reports that the role has not handled the response yet; may be nil
-	Early      func() bool // reports that the call has to wait for another obligation; may be nil
+	Name, Task string          // the names of the obligation, and of the task that must make the call
+	Is         func(Call) bool // reports whether a call is the owed call
+	Needless   func() bool     // reports that nobody needs the response any more
+	Awaited    func() bool     // reports that the role has not handled the response yet; may be nil
+	Early      func() bool     // reports that the call has to wait for another obligation; may be nil
 
 	answered bool
 }
 
-// Owe incurs the obligation to make a call.
+// Owe records that the role now has to make a call. The run fails if no task serves that obligation.
 func (c *Calls) Owe(rules core.Rules, o Owed) {
 	c.unanswered = append(c.unanswered, &o)
 	rules.Owe(core.Obligation{

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Claim is something that messages can show about a peer. Its value only grows: it is a number, an instant, or 1 for
-// true.
+// Claim is a statement about a peer or a job that the messages of a node can prove. Its value only grows: it is a
+// number, an instant, or 1 for true.
 type Claim uint8
 
 // These are the claims. claimTexts says what each claim means, and traffic.go says which messages prove it.
@@ -76,12 +76,12 @@ var claimTexts = [claimCount]string{
 	Closed:         "the gate has closed an attempt",
 }
 
-// Claims is what the traffic has shown about one subject.
+// Claims is what the traffic has shown about one subject: a process, a job, a share or an attempt.
 type Claims struct {
 	values  [claimCount]int64
 	calls   []wire.Message // the subject's requests that wait for the node's response
-	changes int
-	isUsed  bool // a message or a belief has named the peer since the last sweep
+	changes int            // see Activity
+	isUsed  bool           // a message or a belief has named the peer since the last sweep
 
 	stream stats.Stream // the subject, unless that is a process
 	next   *Claims      // a lookup cache: the claims that were looked up right after these, the last time
@@ -110,11 +110,11 @@ func (c *Claims) show(claim Claim, isTrue bool) {
 	}
 }
 
-// Evidence is what a node has really sent and received. It is kept apart from the role's own state, because a rule that
-// read that state would miss a bug in it. Each role lists what it believes about its peers, and no belief may exceed
-// the evidence.
+// Evidence is what a node has really sent and received. The node's role (its gate, manager or worker) lists its
+// beliefs, which are the claims that its own state takes for true, and no belief may exceed the evidence. The evidence
+// is kept apart from the role's state, because a check that read that state would miss a bug in it.
 type Evidence struct {
-	ordered []string // the jobs for which a message has had a stops.Order
+	ordered []string // the jobs for which a message has carried an order to stop (stops.Order)
 
 	Leader Claims
 
@@ -122,8 +122,8 @@ type Evidence struct {
 	clock    core.Clock
 	peers    map[uint64]*Claims
 	streams  map[stats.Stream]*Claims
-	latest   *Claims // the result of the last lookup in streams
-	accepted []acceptedRun
+	latest   *Claims       // the result of the last lookup in streams
+	accepted []acceptedRun // the attempts that the worker has accepted
 	sweepAt  core.Instant
 
 	gateBoot, term uint64 // these identify the manager that has acknowledged a call last

@@ -17,7 +17,8 @@ import (
 )
 
 // failureOf runs a node that has the given traffic, checks the given beliefs, and ends in the same step. It returns the
-// key of the run's failure.
+// key of the run's failure, or "". A belief is what the node assumes about a peer; it must be backed by a message that
+// the node has really sent or received.
 func failureOf(traffic func(*Calls), beliefs func(*Evidence)) string {
 	outcome := check.Execute(check.Settings{Chooser: choice.NewSeeded(1)}, func(r *check.Run) {
 		w := r.World(sim.Config{})
@@ -46,9 +47,9 @@ func TestABeliefNeedsTheMessageThatShowsIt(t *testing.T) {
 	result := &protocol.Result{Job: "j1", Workflow: "a", Count: 2}
 	for _, c := range []struct {
 		claim        Claim
-		of           func(*Evidence) *Claims
-		value        int64
-		shows, lacks func(*Calls)
+		of           func(*Evidence) *Claims // selects what the claim is about
+		value        int64                   // the believed value
+		shows, lacks func(*Calls)            // traffic that backs the belief, and similar traffic that does not
 	}{
 		{
 			HasEntry, func(e *Evidence) *Claims { return e.Attempt(stream) }, 3,

@@ -8,7 +8,8 @@ import (
 )
 
 // Rules are core.Rules whose failures state what was expected and what was found. Rules are checked after every step,
-// so a role tests the condition itself, and calls Fail only if the rule is broken:
+// so they must be cheap: a role (a gate, manager or worker) tests the condition itself, and calls Fail only if the rule
+// is broken:
 //
 //	if entries > bound {
 //		r.Fail("an outbox keeps its bound", "%v has %d entries, expected at most %d", a, entries, bound)
@@ -39,14 +40,15 @@ func (r *Rules) Fail(name, format string, values ...any) {
 	r.Rules.(simulator).FailRule("", name, fmt.Sprintf(format, values...))
 }
 
-// FailAs is like Fail, with an explicit failure key. A rule uses the key of a released invariant so that stored
-// failure files still replay.
+// FailAs is like Fail, with an explicit failure key. A rule that replaces an invariant of an earlier release passes the
+// key of that invariant, so that stored failure files still replay.
 func (r *Rules) FailAs(key, name, format string, values ...any) {
 	r.relate(values)
 	r.Rules.(simulator).FailRule(key, name, fmt.Sprintf(format, values...))
 }
 
-// AssertWakesBy fails the run unless WakesBy(at) is true. The subject is what needs the timer, such as the id of a job.
+// AssertWakesBy fails the run unless the role's main loop is awake, or its timer will wake it by the instant at (see
+// core.Rules.WakesBy). The subject is what needs the timer, such as the id of a job.
 func (r *Rules) AssertWakesBy(at core.Instant, name, subject string) {
 	if !r.WakesBy(at) {
 		s := r.Rules.(simulator)

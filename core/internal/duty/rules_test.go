@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+// A rule is an invariant that a node checks about itself. The failure of a violated rule has the expected key, and its
+// message has the values involved.
 func TestABrokenRuleStatesItsValues(t *testing.T) {
 	for _, c := range []struct {
 		key, values string

@@ -11,8 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// This file says which claims about a peer each message proves; see Evidence. It reads no state of the role that is
-// being checked.
+// This file derives Evidence from the messages that a node sends and receives. Each message proves some claims, such as
+// "this peer is leaving". Claims.Raise records a claim's highest value so far, and Claims.show records that a claim is
+// true. The beliefs of the node's role (its gate, manager or worker) are checked against this evidence, so this file
+// reads no state of the role.
 
 // acceptedRun is an attempt that a worker has accepted.
 type acceptedRun struct {
@@ -37,7 +39,7 @@ func (e *Evidence) caller(request wire.Message) *Claims {
 	return nil
 }
 
-// received takes a request or a notification, before the role handles it.
+// received records a request or a notification, before the role handles it.
 func (e *Evidence) received(request wire.Message) {
 	if c := e.caller(request); c != nil {
 		c.calls = append(c.calls, request)
@@ -139,7 +141,7 @@ func (e *Evidence) responded(request wire.Message, err error) {
 	}
 }
 
-// notified takes a notification that the role has sent.
+// notified records a notification that the role has sent.
 func (e *Evidence) notified(m wire.Message, err error) {
 	if report, is := m.(*protocol.Report); is {
 		for i := range report.Entries {
@@ -152,7 +154,7 @@ func (e *Evidence) notified(m wire.Message, err error) {
 	}
 }
 
-// returned takes a call of the role that has ended.
+// returned records the result of an RPC that the role has made.
 func (e *Evidence) returned(c Call) {
 	// A heartbeat counts as announcing the shutdown even without a response: an unreachable gate must not delay a
 	// shutdown.

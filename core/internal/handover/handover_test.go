@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The text must not change: during a rolling upgrade, gates must recognize it in the messages of released managers.
 func TestReasonMatchesTheReasonOfReleasedManagers(t *testing.T) {
 	require.Equal(t, "its worker stopped it: left", Reason("left"))
 	require.True(t, IsReason(Reason("left")))

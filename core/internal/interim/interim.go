@@ -5,7 +5,7 @@
 // previous value. Workers repeat their totals every second for as long as they are needed, so a board forgets a job
 // soon after its last totals, and is never stored.
 //
-// Not promised: that a board has the totals of all streams of a job, or that they end at the same time.
+// A board may lack the totals of some streams of a job, and the totals of different streams may end at different times.
 package interim
 
 import (

@@ -30,7 +30,7 @@ type Arrival struct {
 type Reading struct {
 	Stamp            uint64 // the Stamp of the heartbeat
 	Earliest, Latest stats.Time
-	Measured         bool // the time does not depend on the wall clock of a gate that has continued the job
+	Measured         bool // the time does not depend on the wall clock of a gate that has taken the job over
 }
 
 // Fields implements wire.Message.
@@ -41,7 +41,8 @@ func (r *Reading) Fields(c *wire.Coder) {
 	c.Bool(4, &r.Measured)
 }
 
-// Bounds are the slowest and the fastest clock that a job may have, for one node. The zero value has no bounds.
+// Bounds are what a node knows of a job's clock: the earliest and the latest time that it may show. The zero value has
+// no bounds.
 type Bounds struct {
 	earliest, latest stats.Clock
 	known            bool
@@ -154,8 +155,8 @@ const MaxReadingError = 2 * time.Second
 // MinReported is how far a clock must be off to be named in logs and results.
 const MinReported = time.Second
 
-// Offset describes a wall clock that differs from a job's clock. The wall clock belongs to a worker, or else to a gate
-// that has continued the job.
+// Offset describes a wall clock that differs from a job's clock. The wall clock belongs to a worker or, if Worker is
+// empty, to a gate that has taken the job over.
 type Offset struct {
 	Worker, Datacenter string
 	Ahead              time.Duration // negative if it is behind

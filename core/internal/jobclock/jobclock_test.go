@@ -14,8 +14,9 @@ import (
 
 const epoch = stats.Time(1_800_000_000 * time.Second)
 
-// hop passes bounds on to the next node, with random delays. All monotonic clocks show the same time. It returns that
-// node's bounds, the time afterwards, and the round trip that limits their precision.
+// hop passes a node's bounds on the job's clock to the next node, such as from a manager to a worker, with random
+// delays. All monotonic clocks show the same time. It returns the next node's bounds, the time afterwards, and the
+// round trip time that limits the precision of these bounds.
 func hop(t *rapid.T, from Bounds, now core.Instant) (Bounds, core.Instant, time.Duration) {
 	delay := func(label string) time.Duration { return time.Duration(rapid.Int64Range(1, 20e9).Draw(t, label)) }
 	var trips RoundTrips
@@ -47,6 +48,7 @@ func TestARightClockIsKeptAndAWrongOneIsCorrected(t *testing.T) {
 	})
 }
 
+// A gate of an earlier release sends no Reading, which is the time of the job's clock at a heartbeat.
 func TestWithoutAReadingTheWallClockIsUsed(t *testing.T) {
 	var trips RoundTrips
 	ofOlderGate := trips.Bounds(Reading{}, 5)

@@ -29,13 +29,13 @@ func (p *Pulse) Fields(c *wire.Coder) {
 type Watch struct {
 	last           Pulse
 	sent, answered core.Instant  // when the last pulse's heartbeat was sent, and when the response came
-	peerAlone      time.Duration // for how long only the peer's clock has stood still, unless the peer has reported it
+	peerAlone      time.Duration // how long the peer's clock alone has stood still, less what the peer has reported
 }
 
 // maxDrift bounds clock drift: over a duration d, two running clocks diverge by less than d/maxDrift.
 const maxDrift = 4
 
-// Take takes the pulse in the response to a heartbeat. It returns for how long this node's clock has certainly stood
+// Take records the pulse in the response to a heartbeat. It returns for how long this node's clock has certainly stood
 // still since the last pulse, or 0 if that is less than MinReported.
 func (w *Watch) Take(p Pulse, sent, answered core.Instant) (lost time.Duration) {
 	if p.Source == 0 {
@@ -63,8 +63,9 @@ func (w *Watch) Take(p Pulse, sent, answered core.Instant) (lost time.Duration) 
 	return lost
 }
 
-// Behind returns for how long a node's clock has stood still, or 0. own is the job's time by that clock, which was set
-// age ago. wallStep is by how much the node's wall clock has last jumped since then, or 0.
+// Behind returns for how long a node's clock has stood still, or 0. t is a time that the job has certainly reached. own
+// is the job's time according to the node's clock, which was set age ago. wallStep is the size of the last jump of the
+// node's wall clock since then, or 0.
 //
 // A difference between t and own has two other possible causes: a monotonic clock may drift, and t may be wrong unless
 // t.Measured is set. If either could explain the difference, it counts only if the wall clock has jumped, too.

@@ -9,8 +9,12 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// A Watch compares this node's clock with the clock that a peer reports in its replies to heartbeats. The names of the
+// cases say whose clock has stood still, or what else has happened. "A reply without one" has no clock reading.
 func TestAWatchFindsOnlyItsOwnSuspension(t *testing.T) {
 	type beat struct{ source, sent, answered, peer, peerLost, want int } // in seconds
+	// A beat is one heartbeat: the ID of the peer's clock, this node's clock at the request and at the reply, the
+	// peer's clock, the peer's known total suspension, and the suspension that the Watch must find for this node.
 	for name, beats := range map[string][]beat{
 		"this node":           {{1, 1, 1, 9, 0, 8}, {1, 2, 2, 10, 0, 0}},
 		"the peer":            {{1, 9, 9, 1, 0, 0}, {1, 10, 10, 2, 8, 0}},

@@ -4,7 +4,8 @@ package leaf
 
 import "sync"
 
-// Guard is a sync.Mutex in this build. See guard_race.go for what the names of this file mean.
+// Guard guards the state of a type that synchronizes tasks. In this build, without the race detector, it is a plain
+// sync.Mutex. In guard_race.go, the types and functions of this file tell the detector about happens-before edges.
 type Guard struct {
 	mu sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 }
@@ -36,13 +37,13 @@ func (*Guard) Send(*Channel, int) {}
 // Receive does nothing.
 func (*Guard) Receive(*Channel) {}
 
-// Notify notifies signal.
+// Notify notifies signal. With the race detector, it also hides that access to signal.
 func Notify(signal notifier) { signal.Notify() }
 
-// Wake notifies signal.
+// Wake is like Notify. With the race detector, it creates no happens-before edge from the caller to the waiter.
 func Wake(signal notifier) { signal.Notify() }
 
-// Query calls f while it holds m. It is not an interleaving point.
+// Query calls f while it holds m. Unlike with Lock, the simulator does not switch to another task here.
 func (m *Mutex) Query(f func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -30,10 +30,11 @@ func (g *Guard) Unlock() {
 	holder.Restore()
 }
 
-// Edge orders what a task has done before Edge.Release before what a task does after a later Guard.Acquire.
+// Edge is a happens-before edge for the race detector: what a task did before Edge.Release happens before what another
+// task does after a later Guard.Acquire.
 type Edge = detector.Edge
 
-// Acquire orders the holder of g after an edge.
+// Acquire makes all that preceded the releases of e happen before what the holder of g does next.
 func (g *Guard) Acquire(e *Edge) { g.holder.Acquire(e) }
 
 // Acquire is Guard.Acquire for a caller that holds no Guard.
@@ -44,7 +45,7 @@ func Acquire(e *Edge) {
 }
 
 // Channel has the happens-before order of a buffered channel. A send happens before the receive of its item. That
-// receive happens before the completion of the send that uses the freed place.
+// receive happens before the completion of the send that reuses the item's slot in the buffer.
 type Channel struct{ sends, receives sequence }
 
 // Send announces that the holder of g has added an item to a queue with the given capacity.
@@ -74,6 +75,7 @@ func (s *sequence) release() int {
 	return s.count
 }
 
+// acquireNumber acquires the edge of the operation of s with that number, if it has an edge.
 func (g *Guard) acquireNumber(s *sequence, number int) {
 	if e := s.edges[number]; e != nil {
 		delete(s.edges, number)

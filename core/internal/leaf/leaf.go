@@ -1,8 +1,8 @@
 // Package leaf has leaf locks: locks under which nothing waits. They do not hide data races from sim.Config.DataRaces.
 //
 // If a task takes a lock twice and no other task runs in between, its accesses in between look synchronized with all
-// other users of the lock. So some runs switch tasks before a Mutex is locked, and the race detector does not see a
-// Guard at all. In production both types are a sync.Mutex.
+// other users of the lock. The package's two locks avoid that in different ways: some runs switch tasks before a Mutex
+// is locked, and the race detector does not see a Guard (guard_race.go) at all. In production both are a sync.Mutex.
 package leaf
 
 import "sync"
@@ -12,7 +12,7 @@ type notifier interface{ Notify() }
 
 // Mutex is a sync.Mutex with an optional interleaving point before Lock. The zero value has no such point.
 type Mutex struct {
-	unlocked Edge       // for Query
+	unlocked Edge       // the happens-before edge from Unlock to Mutex.Query; see guard_race.go
 	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	point    func()     // nil, except in a simulated run that switches tasks before leaf locks
 }

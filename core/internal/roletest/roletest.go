@@ -31,8 +31,9 @@ type Recorder struct {
 	polls    int        // the longest series of short waits of one signal
 }
 
+// timeout is a context that the node has made with WithTimeout.
 type timeout struct {
-	length, end time.Duration
+	length, end time.Duration // its duration, and the time at which it expires
 }
 
 // Note records a fact.

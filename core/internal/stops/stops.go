@@ -28,7 +28,8 @@ import (
 // Method is a manager's call to any gate, with a Request. The response is a Reply.
 const Method = "manager.stops"
 
-// WorkerMethod is the List that a manager sends, one way, to a worker whose heartbeat it must refuse.
+// WorkerMethod is a one-way message with a List. A manager sends it to a worker whose heartbeat it must refuse, since
+// there is then no response to carry the orders.
 const WorkerMethod = "worker.stops"
 
 // Owner is who a job belongs to. Both names are empty in a cluster without certificates.
@@ -100,7 +101,7 @@ func (l *List) Fields(c *wire.Coder) { wire.List(c, 1, &l.Orders) }
 // These bounds ensure that a List fits into a message.
 const (
 	maxOrders   = 512
-	maxOfClient = 128
+	maxOfClient = 128        // orders of one client
 	maxProof    = 5 << 10    // bytes: a signature, and a chain of certificates
 	maxText     = 1024 + 512 // bytes of an order: its reason, and its names
 )

@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// An Order is a client's request to cancel a job. A client that exceeds its limit of orders loses its own oldest
+// orders, not the orders of other clients.
 func TestAClientDisplacesOnlyItsOwnOrders(t *testing.T) {
 	ann := Order{Job: "j", By: Owner{Client: "ann"}}
 	first, _ := (*List)(nil).With(ann, ann)
@@ -23,6 +25,8 @@ func TestAClientDisplacesOnlyItsOwnOrders(t *testing.T) {
 	require.Nil(t, first.Without(func(Order) bool { return true }))
 }
 
+// An order is Permitted if a gate has found that its client may cancel the job. Binds(nil) asks whether the order
+// applies to a job whose owner is not known.
 func TestAJobWithoutAKnownOwnerNeedsAPermittedOrder(t *testing.T) {
 	require.False(t, Order{By: Owner{Client: "ann"}}.Binds(nil))
 	require.True(t, Order{Permitted: true}.Binds(nil))

@@ -34,7 +34,7 @@ type Faults struct {
 type Disk struct {
 	Faults Faults
 
-	token   uint64
+	token   uint64 // the fencing token of the latest Claim
 	records map[string]string
 	writing []ledger.Change // a write that has begun: a crash may or may not complete it
 	writes  int

@@ -18,11 +18,11 @@ import (
 // of its node. Its faults are the faults of its node and of the network: it may be down, paused or partitioned in one
 // direction, requests and responses may be lost, late, or arrive twice, and its clock drifts.
 type Server struct {
-	token   uint64
+	token   uint64 // the fencing token of the latest claim
 	commits uint64 // number of the last commit under the current token
 	records map[string]string
-	holder  ledger.Candidate
-	length  time.Duration // duration of the holder's lease
+	holder  ledger.Candidate // the gate that holds the lease
+	length  time.Duration    // duration of the holder's lease
 }
 
 // The methods of a server.
@@ -34,7 +34,7 @@ const (
 	methodRelease = "ledger/release"
 )
 
-// pageSize is about how many bytes of records one response has.
+// pageSize is the approximate number of bytes of records in one response.
 const pageSize = 1 << 20
 
 // Run serves until the node stops. A restart renews the current lease for its full duration, as etcd does after a
@@ -59,7 +59,7 @@ func (s *Server) Run(env core.Env, listen string) error {
 	})
 	rpc.HandleInline(node, methodRead, func(_ core.Address, in *request, r rpc.Responder) { r.Reply(s.page(in.after)) })
 	rpc.HandleInline(node, methodCommit, func(_ core.Address, in *request, r rpc.Responder) {
-		// An overtaken commit is ignored: the later commit includes its changes.
+		// A commit that arrives after a later commit is ignored: the later commit includes its changes.
 		if in.token == s.token && in.commit > s.commits {
 			s.commits = in.commit
 			apply(s.records, in.changes)
@@ -181,7 +181,7 @@ func (r *remote) Commit(ctx context.Context, token uint64, changes []ledger.Chan
 	if token != r.token {
 		return ledger.ErrFenced
 	}
-	r.commits++ // each attempt has its own number, so that the server can ignore an overtaken attempt
+	r.commits++ // each try has its own number, so that the server can ignore a try that arrives late
 	in := &request{token: token, commit: r.commits}
 	for _, c := range changes {
 		in.changes = append(in.changes, change{c})
@@ -203,10 +203,11 @@ func (r *remote) Release(ctx context.Context, c ledger.Candidate) error {
 	return err
 }
 
+// request is the request of every method. Each method uses only some of its fields.
 type request struct {
 	token, commit uint64
 	changes       []change
-	after         string
+	after         string // for a read: the key after which the page begins
 	candidate     candidate
 	length        time.Duration
 }
@@ -221,6 +222,7 @@ func (m *request) Fields(c *wire.Coder) {
 	c.Duration(6, &m.length)
 }
 
+// answer is the response of every method.
 type answer struct {
 	token   uint64
 	records []change

@@ -34,11 +34,11 @@ var blocked atomic.Int64
 // remains for responses that arrive meanwhile.
 type alarm struct {
 	env core.Env
-	fd  int
+	fd  int // a non-blocking timerfd, for waits through Go's poller
 	// file reads from fd. It is nil if no timerfd can be used.
 	file     *os.File
-	blocking int // a timerfd whose read blocks; -1 if there is none
-	release  func() bool
+	blocking int         // a timerfd whose read blocks; -1 if there is none
+	release  func() bool // stops watching the context
 }
 
 // newAlarm returns an alarm that also wakes the pacer when ctx ends. close must be called.
@@ -86,7 +86,7 @@ func (a *alarm) block(d time.Duration) bool {
 		return false
 	}
 	began := time.Now()
-	runtime.Gosched() // the arrivals that were just released run first: they have to wait for this P
+	runtime.Gosched() // let the requests that were just started run first: they are queued on this P
 	d -= time.Since(began)
 	if d <= 0 {
 		return true

@@ -41,7 +41,8 @@ func TestAnAlarmEndsWithItsContext(t *testing.T) {
 	require.Error(t, ctx.Err())
 }
 
-// Some pacers keep their threads while they sleep, and others do not. None may return early.
+// An alarm wakes the pacer, the task that starts requests at their planned times. With this many alarms, some block
+// their threads while they sleep, and others do not. None may return early.
 func TestManyAlarmsAreNeverEarly(t *testing.T) {
 	var all sync.WaitGroup
 	for range 2 * runtime.GOMAXPROCS(0) {

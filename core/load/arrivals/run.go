@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// MaxBurst is the maximum number of arrivals released between two calls of load.Assignment.Gate.
+// MaxBurst is the maximum number of arrivals that are released (started) between two calls of load.Assignment.Gate, the
+// function that decides whether load may still be sent.
 const MaxBurst = 256
 
 // Arrival is one arrival of a plan.
@@ -29,8 +30,9 @@ func (a Arrival) PauseAfter(d time.Duration) {
 }
 
 // Run calls do for each arrival of an assignment, in any number of goroutines at once. do must record how the arrival
-// ended; Run records the rest. It returns like load.Engine.Run, once every call of do has returned. When the
-// assignment's drain time is over, it calls abandon, after which do must return soon.
+// ended; Run records which arrivals were released, and which were not started. It returns like load.Engine.Run, once
+// every call of do has returned. When the assignment's drain time is over, it calls abandon, after which do must return
+// soon.
 func Run(
 	ctx context.Context, env core.Env, a load.Assignment, to load.Recorder, do func(Arrival), abandon func(),
 ) error {

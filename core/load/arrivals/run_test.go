@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// machine is the part of an Env that Run needs.
+// machine implements the part of core.Env that Run needs, with the clock of package time.
 type machine struct {
 	core.Env
 	booted time.Time
@@ -119,8 +119,8 @@ func TestUsersStopWithTheirContext(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 }
 
-// A worker that has lost its lease must also stop the users without a pause, who start their next iteration without the
-// pacer.
+// Assignment.Gate is a function that refuses iterations, for example once the worker has lost its lease. It must also
+// stop users who have no pause, although they start their next iteration without going through the pacer.
 func TestUsersWithoutAPauseStopWhenTheGateRefuses(t *testing.T) {
 	plan := load.WithUsers(load.Stage{From: 1, To: 1, For: time.Hour})
 	plan.Iterations = 100

@@ -9,22 +9,22 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// users releases the iterations of a closed plan, in which a fixed set of users wait for their responses. Each user has
-// a goroutine, from its first iteration on. A user whose next iteration is due at once releases that iteration itself,
-// which saves two goroutine switches; pace releases all other iterations.
+// users releases (starts) the iterations of a closed plan, in which a fixed set of users wait for their responses. Each
+// user has a goroutine, from its first iteration on. A user whose next iteration is due at once releases that iteration
+// itself, which saves two goroutine switches; pace releases all other iterations.
 type users struct {
 	ctx context.Context
 	env core.Env
 	a   *load.Assignment
 	to  load.Recorder
-	do  func(Arrival)
+	do  func(Arrival) // runs one iteration
 
 	all     sync.WaitGroup
 	work    []chan load.Turn // a channel for each user; only pace changes the slice
 	changed chan struct{}    // a user waits for pace, or has ended
 
-	mu       sync.Mutex // guards the fields below, and the calls of Assignment.Gate
-	crowd    *load.Crowd
+	mu       sync.Mutex  // guards the fields below, and the calls of Assignment.Gate
+	crowd    *load.Crowd // decides when each user's next iteration is due
 	inFlight int
 	stopped  bool // nothing more is released
 }

@@ -83,7 +83,9 @@ func findTable(text string, options Options) (l layout, body []row, err error) {
 	return l, body, err
 }
 
-// belowNotes looks for a table with several columns below a title or notes, whose lines have no separators.
+// belowNotes looks for a table with several columns below a title or notes, whose lines have no separators. It returns
+// the separator and all rows of the text. If there is no such table, it returns single, the rows as read with one
+// column. named has the column names that the user has given.
 func belowNotes(text string, skipped int, single []row, named []string) (rune, []row) {
 	sample := text
 	if lines := strings.SplitAfterN(text, "\n", 5*maxNotes); len(lines) == 5*maxNotes {
@@ -112,6 +114,7 @@ func isTable(all []row) bool {
 	return !slices.ContainsFunc(all, func(r row) bool { return len(r.values) != len(all[0].values) })
 }
 
+// separatorOf returns the separator as error messages show it.
 func separatorOf(separator rune) string {
 	if separator == noSeparator {
 		return ","
@@ -119,7 +122,8 @@ func separatorOf(separator rune) string {
 	return string(separator)
 }
 
-// records returns the rows that are not empty. Spaces around a value are removed unless it is in quotes.
+// records returns the rows that are not empty. Spaces around a value are removed unless it is in quotes. skipped is the
+// number of lines of the file that precede text.
 func records(text string, separator rune, skipped int) (all []row, err error) {
 	lines := newLines(text)
 	all = make([]row, 0, min(len(lines.starts), rows.MaxRows))

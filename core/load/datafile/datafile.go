@@ -27,7 +27,8 @@ type Options struct {
 	Columns   []string // names of the columns, for a file without a title row
 	Encoding  string   // such as "windows-1252"; by default UTF-8, or UTF-16 with a byte order mark
 	Separator rune     // by default, the separator that gives all rows the same number of values
-	// KeepCommas leaves 12,50 as it is in a file that is separated by semicolons.
+	// KeepCommas leaves a decimal comma as it is. By default, 12,50 becomes 12.50 in a file that is separated by
+	// semicolons.
 	KeepCommas bool
 	// Warn is called for a row that is read as data, but looks like something else. It may be nil.
 	Warn func(*Error)
@@ -41,7 +42,7 @@ type Error struct {
 	tooLarge bool
 }
 
-// ErrTooLarge matches the errors of Read and Parse for files that Index can read.
+// ErrTooLarge matches the errors of Read and Parse for a file with too many bytes or rows. Use Index for such a file.
 var ErrTooLarge = errors.New("too large to be sent with a job")
 
 // Is makes errors.Is match ErrTooLarge.

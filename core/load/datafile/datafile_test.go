@@ -18,6 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// clean is a small table as standard CSV. Other forms of the same table must be read in the same way.
 const clean = "name,city,price\nMüller,\"Köln, Süd\",12.50\n\"5\"\" pipe\",,3\nBo,Rom,-0.75\n"
 
 func encoded(t *testing.T, e encoding.Encoding, text string) string {
@@ -225,6 +226,7 @@ func TestThousandsHaveNoSeparatorsInRequests(t *testing.T) {
 }
 
 func TestARowOfUnitsOrTotalsIsReported(t *testing.T) {
+	// Each file is mapped to the line that gets a warning, or to 0 if there is no warning.
 	for text, line := range map[string]int{
 		"item,weight,price\n,kg,EUR\nnut,1,2.5\nbolt,3,4\n":       2,
 		"Stock\n\nitem;weight\ntext;[kg]\nnut;1,5\nbolt;3\n":      4,

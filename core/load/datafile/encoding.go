@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfile"
 )
 
-// decode returns the text of a file, without a byte order mark.
+// decode returns the text of a file, without a byte order mark. name is the name of its encoding, and may be empty.
 func decode(data []byte, name string) (string, error) {
 	for _, other := range []struct{ start, what string }{
 		{"PK\x03\x04", "a spreadsheet or archive"}, {"\xd0\xcf\x11\xe0", "an old spreadsheet"},

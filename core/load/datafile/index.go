@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/rows"
 )
 
-// Bounds of a file that is not sent with the job.
+// Bounds of a large data file, which is read from the disk in blocks instead of being sent with the job.
 const (
 	MaxLargeFile = 4 << 30  // bytes
 	headSize     = 1 << 18  // bytes in which the names of the columns and the separator are recognized
@@ -25,8 +25,9 @@ const (
 	maxBlock     = 16 << 20 // bytes; an unclosed quote would otherwise make the whole file one block
 )
 
-// Index reads a file once, without keeping it in memory, and returns a table whose rows stay in the file. Its index has
-// for each block of some kilobytes how many bytes and rows it has, and a checksum.
+// Index reads a file once, without keeping it in memory, and returns a table whose rows stay in the file. The file is
+// divided into blocks of some kilobytes. The table's index has the size, the number of rows and a checksum of each
+// block.
 func Index(path string, options Options) (rows.Table, error) {
 	file, err := os.Open(path)
 	if err != nil {

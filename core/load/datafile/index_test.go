@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// file writes a data file of many blocks, and returns its path.
+// file writes a data file with the given text, and returns its path.
 func file(t *testing.T, text string) string {
 	path := filepath.Join(t.TempDir(), "users.csv")
 	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))

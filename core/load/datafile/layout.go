@@ -10,11 +10,11 @@ import (
 type layout struct {
 	separator rune
 	columns   []string
-	hasTitles bool
-	// kept has, for each column, the index of its value in a row with width values. Columns with neither a name nor
-	// values are left out. nil keeps all columns.
+	hasTitles bool // the file's title row has named the columns
+	// kept has, for each column, the index of its value in a row. Columns of the file with neither a name nor values
+	// are left out. nil keeps all columns.
 	kept  []int
-	width int
+	width int // the number of columns in the title row, including those left out; 0 if kept is nil
 }
 
 // values returns the values of a row, one for every column. They may share memory with the row.
@@ -43,14 +43,15 @@ func (l layout) values(r row) ([]string, error) {
 }
 
 var (
-	withComma = regexp.MustCompile(`^` + thousands + `,[0-9]+$`)
-	whole     = regexp.MustCompile(`^` + thousands + `$`)
+	withComma = regexp.MustCompile(`^` + thousands + `,[0-9]+$`) // a number with a decimal comma
+	whole     = regexp.MustCompile(`^` + thousands + `$`)        // an integer
 
 	// withoutThousands removes the thousands separators of a number with a decimal comma: a point, or three kinds of
 	// space.
 	withoutThousands = strings.NewReplacer(".", "", " ", "", "\u00a0", "", "\u202f", "")
 )
 
+// thousands is the pattern of an integer, with or without thousands separators.
 const thousands = `[+-]?([0-9]+|[0-9]{1,3}([. \x{a0}\x{202f}][0-9]{3})+)`
 
 // decimals finds the numeric columns that use a decimal comma. For each column it has the number of values with a

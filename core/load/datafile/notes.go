@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// maxNotes is how many rows above the names of the columns are looked at.
+// maxNotes is how many rows at the top of a data file are searched for the header row.
 const maxNotes = 20
 
 // notesAbove returns how many rows stand above the header row: a title, notes, or units. Such rows have values in few
@@ -54,8 +54,9 @@ func namesAll(all []row) bool {
 	return true
 }
 
-// isSetApart reports whether row n is certainly a header and not data: an empty line is above it and none is below it,
-// or a column below it has only numbers, dates or addresses.
+// isSetApart reports whether row n is certainly a header and not data. It is if an empty line is above it and none is
+// below it, if it has more than two cells and follows a row of one cell, or if a column below it has only numbers,
+// dates or addresses.
 func isSetApart(all []row, n int) bool {
 	gap := all[n].line-all[n-1].line > 1
 	for i := n + 1; i < len(all) && gap; i++ {
@@ -141,4 +142,5 @@ func countData(all []row, column int) (n int) {
 // noName matches values that cannot be the name of a column: numbers, dates, email addresses and URLs.
 var noName = regexp.MustCompile(`^[+-]?[0-9][0-9 .,:/T-]*[%Z]?$|@|://`)
 
+// hasData reports whether a row has a value that cannot be the name of a column.
 func hasData(r row) bool { return slices.ContainsFunc(r.values, noName.MatchString) }

@@ -20,7 +20,8 @@ type Rows interface {
 	Close()
 }
 
-// Folder is where a worker has copies of the data files that are too large to be sent with a job. "": it has none.
+// Folder is where a worker has copies of the data files that are too large to be sent with a job. It is empty if the
+// worker has no such folder.
 type Folder string
 
 // Anywhere lets a worker read a data file at its original path. It is for a worker that runs on the machine, and with
@@ -80,10 +81,10 @@ type block struct {
 	first  uint64 // number of the block's first row
 	offset int64  // position in the file, in bytes
 	size   int
-	sum    uint32
+	sum    uint32 // checksum of the block's bytes
 }
 
-// parsed are the rows of a block.
+// parsed holds the rows of the block with the given number.
 type parsed struct {
 	number int
 	rows   [][]string

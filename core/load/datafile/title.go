@@ -6,7 +6,7 @@ import (
 )
 
 // titled finds the title row, which has the names of the columns. It returns the names and the positions of their
-// values, and the rows below the title row.
+// values, and the rows below the title row. If the user has named the columns, the file needs no title row.
 func titled(all []row, named []string) (l layout, below []row, err error) {
 	if len(all) == 0 {
 		return l, nil, errorAt(0, "it has only empty rows")
@@ -15,7 +15,7 @@ func titled(all []row, named []string) (l layout, below []row, err error) {
 		l.columns = named
 		return l, all[titleRow(all, named)+1:], nil // skip the title row, if the file has one
 	}
-	notes, certain := notesAbove(all)
+	notes, certain := notesAbove(all) // the number of rows above the title row
 	if !certain {
 		return l, nil, errorAt(all[0].line, "it does not name every column. The names seem to be in line %d: remove "+
 			"what is above, or give the names as columns", all[notes].line)
@@ -48,6 +48,7 @@ func titleRow(all []row, names []string) int {
 	return slices.IndexFunc(all[:min(len(all), maxNotes)], func(r row) bool { return same(r.values, names) })
 }
 
+// same reports whether a row has exactly these names, ignoring case, spaces and empty cells at its end.
 func same(values, names []string) bool {
 	if len(values) < len(names) || !blank(values[len(names):]) {
 		return false

@@ -49,9 +49,12 @@ func layoutOf(format string) (layout string, known bool) {
 }
 
 var (
-	form   = regexp.MustCompile(`^([a-z]+(?:\.[a-z]+)*)(\(.*\))?$`)
+	// form matches a name such as random.int, with optional arguments.
+	form = regexp.MustCompile(`^([a-z]+(?:\.[a-z]+)*)(\(.*\))?$`)
+	// moment matches a time such as now.iso+1h. Its groups are a format, a sign, an offset, and a format after the
+	// offset.
 	moment = regexp.MustCompile(`^now(\.[a-z]+)?\s*(?:([+-])\s*([0-9][0-9.a-z ]*?))?(\.[a-z]+)?$`)
-	days   = regexp.MustCompile(`^([0-9]+)([dw])`)
+	days   = regexp.MustCompile(`^([0-9]+)([dw])`) // the days or weeks at the start of an offset
 )
 
 // Parse parses the text between "${" and "}". known is false if the text does not look like an expression of this
@@ -98,6 +101,7 @@ func Parse(text string) (e Expression, known bool, err error) {
 	return e, true, err
 }
 
+// without returns an error if there are arguments. want is the correct form, for the message.
 func without(arguments, want string) error {
 	if arguments != "" {
 		return fmt.Errorf("must be %s", want)

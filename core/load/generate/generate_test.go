@@ -15,7 +15,7 @@ import (
 
 var moment = time.Date(2026, 2, 28, 23, 30, 0, 250e6, time.FixedZone("", 3600))
 
-// value makes the first value of an iteration.
+// value evaluates the expression text, as the first generated value of the iteration with this number.
 func value(t *testing.T, number uint64, text string) string {
 	e, known, err := generate.Parse(text)
 	require.NoError(t, err, text)
@@ -78,6 +78,8 @@ func TestUUIDIsFixedInAnIterationButEachUUIDCallIsNew(t *testing.T) {
 	require.Equal(t, first, it.Value(same, moment))
 }
 
+// A misspelled generator gets an error with a hint. Text that is no generator at all, such as a variable, is not known
+// and gets no error.
 func TestTyposAreExplainedAndForeignExpressionsAreIgnored(t *testing.T) {
 	for text, want := range map[string]string{
 		"random.int": "like random.int(1,100)", "random.int(5,1)": "like random.int(1,100)",

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// Source makes the values of a workflow. It may be used from any number of goroutines.
+// Source generates the values, such as UUIDs and random numbers, for the placeholders in a workflow's requests. It may
+// be used from any number of goroutines.
 type Source struct{ seed [sha256.Size]byte }
 
 // NewSource returns a source. The same seeds give the same values.
@@ -22,7 +23,7 @@ func NewSource(seeds ...string) *Source {
 type Iteration struct {
 	source *Source
 	number uint64
-	drawn  uint64
+	drawn  uint64 // the number of random blocks that next has returned
 }
 
 // Iteration returns the value generator of an iteration, given its number in the whole workflow, from 0.
@@ -36,7 +37,8 @@ func (i *Iteration) draw(n uint64) [sha256.Size]byte {
 	return sha256.Sum256(binary.LittleEndian.AppendUint64(input, n))
 }
 
-// next returns the next random bytes. Draw number 0 is reserved for sameUUID.
+// next returns the next random bytes. Block 0 is reserved for sameUUID, the UUID that stays the same throughout an
+// iteration.
 func (i *Iteration) next() [sha256.Size]byte {
 	i.drawn++
 	return i.draw(i.drawn)
@@ -55,7 +57,7 @@ func below(n uint64, drawn [sha256.Size]byte) uint64 {
 // Fraction returns a uniform random number in [0, 1).
 func (i *Iteration) Fraction() float64 { return float64(below(1<<53, i.next())) / (1 << 53) }
 
-// Value makes a value at the present time.
+// Value returns a value of an expression. at is the current time.
 func (i *Iteration) Value(e Expression, at time.Time) string {
 	switch e.kind {
 	case sameUUID:

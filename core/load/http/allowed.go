@@ -53,7 +53,7 @@ func dialSpread(
 	}
 }
 
-// maxLogged bounds the dead addresses that a client logs: the addresses of a target to which it could not connect.
+// maxLogged is the most dead addresses that a client logs. An address of a target is dead if connecting to it failed.
 const maxLogged = 64
 
 // logSkipped returns a function that logs each dead address of a target once. Requests use the other addresses and
@@ -64,6 +64,7 @@ func logSkipped(log func() *slog.Logger) func(address string, cause error) {
 	return func(address string, cause error) {
 		mu.Lock()
 		defer mu.Unlock()
+		// The address is not at fault if this machine ran out of a resource, or if the rules forbid the address.
 		isOurs := exhausted(cause) != "" || connectCause(cause) == causeNotAllowed
 		if isOurs || logged[address] || len(logged) == maxLogged {
 			return

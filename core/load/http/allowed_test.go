@@ -33,6 +33,7 @@ func serveCounted(t *testing.T) (url string, connections *atomic.Int64) {
 	return server.URL, connections
 }
 
+// onlyTargets returns a configuration that allows only the listed hosts and networks. An empty list allows all.
 func onlyTargets(t *testing.T, list ...string) Config {
 	rules, err := targets.Parse(list)
 	require.NoError(t, err)
@@ -69,12 +70,12 @@ func TestAnAllowedTargetIsReached(t *testing.T) {
 		connections.Store(0)
 		b := &book{}
 		require.NoError(t, e.Run(t.Context(), newMachine(), assignment(url, 100, 50*time.Millisecond), b))
-		require.Equal(t, [5]int{5}, b.outcomes())
+		require.Equal(t, [5]int{5}, b.outcomes()) // five requests were OK
 		require.Positive(t, connections.Load())
 	}
 }
 
-func TestANameIsDecidedByItsAddresses(t *testing.T) {
+func TestAHostNameIsAllowedIfItsAddressesAre(t *testing.T) {
 	r, err := NewRequest(assignment("http://localhost:1/", 1, time.Second).Target)
 	require.NoError(t, err)
 	for allowed, list := range map[bool][]string{true: {"127.0.0.1", "::1"}, false: {"10.0.0.0/8"}} {

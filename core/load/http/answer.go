@@ -53,7 +53,7 @@ func (a *Answer) cookies() []*http.Cookie {
 	return last
 }
 
-// read reads a body up to the limit, and reports whether that was all of it. It keeps the first bytes.
+// read reads a body up to the limit, and reports whether that was all of it. It stores the first keep bytes in got.
 func (c *Client) read(body io.Reader, limit int64, keep int, got *Answer) (whole bool, err error) {
 	keep = int(min(int64(keep), MaxKept, limit))
 	if keep > 0 {

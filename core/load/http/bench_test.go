@@ -86,7 +86,7 @@ func BenchmarkRate(b *testing.B) {
 	})
 }
 
-// loop sends b.N requests in all, each sender as fast as it can.
+// loop sends b.N requests in all, each sender as fast as it can. Each sender calls join once, for its send function.
 func loop(b *testing.B, join func() func(arrivals.Arrival)) {
 	var left atomic.Int64
 	left.Store(int64(b.N))

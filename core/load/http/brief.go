@@ -95,7 +95,7 @@ func is(text []byte, name string) bool {
 }
 
 // briefStatus returns the status of a response that can have a body and is no redirect, and the length of its first
-// line; 0 for other responses.
+// line. For other responses it returns zeros.
 func briefStatus(answer []byte) (status, length int) {
 	const version = "HTTP/1.1 "
 	length = bytes.IndexByte(answer, '\n') + 1

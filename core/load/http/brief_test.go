@@ -14,8 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// checkBrief compares the fast path, takeBrief, with net/http on one response. Both must leave the same bytes of the
-// connection unread.
+// checkBrief compares takeBrief, the fast path that parses simple responses, with net/http on the raw response in
+// answer. Both must leave the same bytes of the connection unread. It reports whether the fast path accepted the
+// response.
 func checkBrief(t *testing.T, answer string) (taken bool) {
 	brief := bufio.NewReader(strings.NewReader(answer))
 	_, _ = brief.Peek(1)
@@ -47,6 +48,7 @@ func checkBrief(t *testing.T, answer string) (taken bool) {
 	return true
 }
 
+// briefAnswers maps raw responses to whether the fast path accepts them.
 var briefAnswers = map[string]bool{
 	okAnswer: true,
 	"HTTP/1.1 200 OK\r\ncontent-encoding: br\r\nContent-Length: 1\r\n\r\na":                                   true,

@@ -25,7 +25,7 @@ func watch(ctx context.Context, c carrier) carrier {
 	return watched{c, context.AfterFunc(ctx, c.abort)}
 }
 
-// release implements carrier.
+// release implements carrier. If the context has already aborted the carrier, the response does not count as whole.
 func (w watched) release(whole bool, to *load.Sample) { w.carrier.release(w.stop() && whole, to) }
 
 func (a *Answer) isGivenUp() bool { return a.ctx != nil && a.ctx.Err() != nil }
@@ -40,7 +40,8 @@ func givenUp(err error, written bool) *failure {
 	return f
 }
 
-// detached is a connection that a caller keeps after the header of a response.
+// detached is a connection that is handed to the user's code once the header of a response is read, so that this code
+// can read the rest as a stream.
 type detached struct {
 	on      *connection
 	body    io.Reader

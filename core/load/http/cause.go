@@ -69,7 +69,7 @@ const (
 	causeNoLocation  = "redirect without a usable address"
 )
 
-// unconnected returns the failure of a request without a connection. Nothing of it was sent.
+// unconnected returns the failure of a request that could not connect. No part of the request was sent.
 func unconnected(err error) *failure {
 	if cause := exhausted(err); cause != "" {
 		return &failure{outcome: stats.NotSent, reason: stats.NoResources, cause: cause, err: err}
@@ -154,7 +154,8 @@ func certificateCause(err error) string {
 	return causeConnect
 }
 
-// unanswered returns the failure of a request that was written, at least in part, but has no complete response.
+// unanswered returns the failure of a request that was written, at least in part, but has no complete response. begun
+// says that a part of the response has arrived.
 func unanswered(err error, begun bool) *failure {
 	f := &failure{outcome: stats.Unknown, written: true}
 	var other *net.OpError

@@ -36,6 +36,7 @@ func failing(t *testing.T, err error) *Engine {
 
 func dialError(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Err: err} }
 
+// Each error of a dial is recorded with a named cause: as failed, or as not sent if the load generator lacks resources.
 func TestWhyThereIsNoConnection(t *testing.T) {
 	call := func(errno syscall.Errno) error { return dialError(os.NewSyscallError("connect", errno)) }
 	for _, c := range []struct {
@@ -96,13 +97,13 @@ func certificateFor(t *testing.T, ip string, until time.Time) (tls.Certificate, 
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, authority
 }
 
-func TestWhyTheTargetIsNotTrusted(t *testing.T) {
+func TestTLSErrorsAreClassifiedByCause(t *testing.T) {
 	later, before := time.Now().Add(30*time.Minute), time.Now().Add(-time.Minute)
 	for cause, c := range map[string]struct {
-		ip       string
-		until    time.Time
-		trusted  bool
-		configur func(*tls.Config)
+		ip        string
+		until     time.Time
+		trusted   bool
+		configure func(*tls.Config)
 	}{
 		"certificate signed by unknown authority": {"127.0.0.1", later, false, nil},
 		"certificate is for another host":         {"127.0.0.2", later, true, nil},
@@ -115,8 +116,8 @@ func TestWhyTheTargetIsNotTrusted(t *testing.T) {
 		t.Run(cause, func(t *testing.T) {
 			certificate, authority := certificateFor(t, c.ip, c.until)
 			config := &tls.Config{Certificates: []tls.Certificate{certificate}}
-			if c.configur != nil {
-				c.configur(config)
+			if c.configure != nil {
+				c.configure(config)
 			}
 			l, err := tls.Listen("tcp", "127.0.0.1:0", config)
 			require.NoError(t, err)
@@ -137,7 +138,7 @@ func TestWhyTheTargetIsNotTrusted(t *testing.T) {
 	}
 }
 
-func TestWhyAResponseIsIncomplete(t *testing.T) {
+func TestIncompleteAndMalformedResponsesAreClassifiedByCause(t *testing.T) {
 	secret := "token=secret"
 	for _, c := range []struct {
 		answer  string

@@ -34,6 +34,7 @@ func TestABodyIsCheckedInItsCharset(t *testing.T) {
 		{"utf8mb4", "gültig", "ungültig", absent},
 	} {
 		contentType := "text/html; Charset=" + c.charset
+		// parsed has a parsed header; brief has only the raw bytes of its header, as the fast path leaves it.
 		parsed, brief := response("", []byte(c.body), true), response("", []byte(c.body), true)
 		parsed.Header.Set("Content-Type", contentType)
 		brief.Header, brief.head = nil, []byte("HTTP/1.1 200 OK\r\ncontent-type: "+contentType+"\r\n\r\n")

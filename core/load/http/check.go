@@ -27,11 +27,11 @@ type checks struct {
 // condition is a check that is ready for use.
 type condition struct {
 	load.Check
-	failure  string
+	failure  string // the cause that is recorded if the check fails
 	statuses []load.StatusRange
 	pattern  *regexp.Regexp
-	limit    time.Duration
-	anyValue bool // the check names no value, unlike one whose placeholder is filled with an empty text
+	limit    time.Duration // the longest response time, for load.CheckTime
+	anyValue bool          // the check asks for no particular value; false if a placeholder gave an empty text
 }
 
 // newChecks prepares the checks of a valid target.
@@ -150,8 +150,7 @@ func (k *condition) hasHeader(got *Answer) bool {
 	})
 }
 
-// search reports whether a body has the text or pattern. A non-ASCII text may be there in a charset that the header
-// does not name.
+// search reports whether the body, decoded to text, contains the check's text or matches its pattern.
 func (k *condition) search(document *document) (found bool, err error) {
 	text, err := document.text()
 	if k.pattern != nil {

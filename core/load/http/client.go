@@ -30,10 +30,10 @@ type Client struct {
 	firstRetry time.Duration
 
 	mu      sync.Mutex
-	open    map[*connection]struct{}
-	origins map[originKey]*origin
-	uses    uint64         // counts the uses of origins, for LRU eviction
-	closing sync.WaitGroup // connections that are being closed
+	open    map[*connection]struct{} // all open connections
+	origins map[originKey]*origin    // the pools of connections, by scheme, address and settings
+	uses    uint64                   // counts the uses of origins, for LRU eviction
+	closing sync.WaitGroup           // connections that are being closed
 }
 
 // Call is one use of a request.
@@ -49,10 +49,10 @@ type Call struct {
 	// nil, a request has only the cookies of its own headers, and a redirected request also has the cookies that the
 	// preceding responses have set.
 	Jar http.CookieJar
-	// Counts counts the request, in Step, when it is about to be written: once, however often it is sent again. It may
-	// be nil.
+	// Counts records the request, under the name Step, when it is about to be written: once, however often it is
+	// sent again. It may be nil.
 	Counts load.RequestRecorder
-	Step   string
+	Step   string // the name of the workflow's step to which the request belongs
 	// Exchanges decides for which responses Sample.Exchange is set. It may be nil.
 	Exchanges load.ExchangeRecorder
 	// StatusOnly is set if the caller needs no header, and no body without Keep. Most responses are then cheaper to
@@ -80,7 +80,7 @@ type Answer struct {
 	// Stream is the body of the response to a Call.Stream, or the connection after status 101. It must be closed.
 	Stream   io.ReadWriteCloser
 	IsHTTP2  bool
-	Answered bool // a response has arrived and was judged by the checks, so it is the reason of any failure
+	Answered bool // a response has arrived and was checked, so any failure is due to that response
 	// MayBeEarly is set if a failed response may only mean that the resource is not ready yet, so that polling makes
 	// sense. The response has come in time, and its status is 404, under 400, or accepted by the checks.
 	MayBeEarly bool
@@ -146,8 +146,8 @@ func (c *Client) Do(call Call) Answer {
 	return answer
 }
 
-// answers pools the Answer values of calls in progress. They are passed to the carrier interface, so they would escape
-// to the heap.
+// answers pools the Answer values of calls in progress. They are passed to a method of an interface (carrier.send), so
+// each call would otherwise allocate one on the heap.
 var answers = sync.Pool{New: func() any { return new(Answer) }}
 
 // do is like Do, but stores the result in got, which must be the zero value.
@@ -253,6 +253,7 @@ func pauseBeforeResend(n int) time.Duration {
 	return time.Second << (n - 1)
 }
 
+// tryUntilWritten repeats try, up to the deadline, while the connection ends before the request is written.
 func (c *Client) tryUntilWritten(r *Request, o *origin, deadline *time.Time, fresh bool, got *Answer) *failure {
 	for {
 		if f := c.try(r, o, deadline, fresh, got); f == nil || !f.tooLate || !time.Now().Before(*deadline) {
@@ -261,7 +262,7 @@ func (c *Client) tryUntilWritten(r *Request, o *origin, deadline *time.Time, fre
 	}
 }
 
-// try sends a request over one connection and reads the response.
+// try sends a request over one connection and reads the response. With fresh, an HTTP/1.1 connection must be unused.
 func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got *Answer) *failure {
 	got.Status, got.Header, got.Body, got.Whole, got.begun, got.head = 0, nil, nil, false, 0, nil
 	connected := got.Connected

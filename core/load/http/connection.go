@@ -115,7 +115,8 @@ func (c answerReader) Read(b []byte) (int, error) {
 func (c *connection) send(r *Request, deadline time.Time, got *Answer) (body io.Reader, f *failure) {
 	_ = c.SetDeadline(deadline) // an error will show when writing
 	if c.origin.client.ctx.Err() != nil {
-		return nil, stopped(false) // interrupt may have set an earlier deadline just before
+		// The client is stopping, and SetDeadline may have undone the deadline that Client.interrupt has set.
+		return nil, stopped(false)
 	}
 	c.writtenBefore, c.allowed = c.tcp.written.Load(), maxHeader
 	if err := c.write(r); err != nil && c.tcp.written.Load() == c.writtenBefore {

@@ -81,7 +81,7 @@ func (c *Client) removeOrigin() (oldest *origin) {
 }
 
 // connect makes a connection, including the TLS handshake if needed. If it fails, the transferred bytes are added to
-// the sample now; otherwise they are added when the connection is released.
+// the sample (the parameter to) now; otherwise they are added when the connection is released.
 func (c *Client) connect(ctx context.Context, o *origin, to *load.Sample) (*connection, error) {
 	tcp, err := c.dialOrigin(ctx, o, &to.Phases)
 	if err != nil {

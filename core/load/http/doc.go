@@ -12,8 +12,8 @@
 // is sent again only if the target certainly has not processed it:
 //
 //   - an idle connection turned out to be closed when the request was written to it
-//   - the target closed the connection before any of the request had arrived (known on Linux: its system
-//     acknowledges what has arrived together with the end of the stream)
+//   - the target closed the connection before any of the request had arrived (known on Linux: with its FIN, the
+//     target's kernel acknowledges the bytes that have arrived)
 //   - HTTP/2: the target refused the stream, or excluded it by the last request named in a GOAWAY frame
 //
 // In the first two cases it is sent once more; with HTTP/2 up to seven times, with the pauses of net/http, within its
@@ -21,18 +21,18 @@
 //
 // Requests that are sent again after part of them had been written are counted (stats.Counts.Resent).
 //
-// With HTTP/2, requests share a connection only after the target's settings have arrived, which limit their number.
-// Until it is known whether a target speaks HTTP/2, requests wait for the first connection, and fail if it fails. If a
-// request has timed out on a connection that seems dead, other requests use a new connection until something is
-// received on the first.
+// With HTTP/2, requests share a connection only after the target's settings have arrived, which limit the concurrent
+// requests. Until it is known whether a target speaks HTTP/2, requests wait for the first connection, and fail if it
+// fails. If a request has timed out on a connection that seems dead, other requests use a new connection until
+// something is received on the first.
 //
 // # Connections
 //
 // To one origin (scheme, host and port) there are never more connections than requests in flight, or than
 // load.Target.Connections, except that each Call.User has its own.
-// Connections to the 1,000 origins used last are kept. A request that has to wait
-// because of that maximum waits for the target, which holds all connections. So the wait is part of the phase Connect,
-// but does not count in the timeout. A request that has waited for as long as its timeout fails.
+// A request that has to wait because of that maximum really waits for the target, which keeps all connections busy. So
+// the wait is part of the phase Connect. It does not use up the request's timeout, but a request that has waited for as
+// long as its timeout fails. Connections to the 1,000 origins used last are kept.
 //
 // A connection is made only to a target that Config.Targets and load.Target.Allowed allow. That holds for a proxy and
 // the host behind it, and for the hosts of redirects.
@@ -43,7 +43,7 @@
 //	a response with another status           Failed
 //	no connection: refused, no such host,
 //	TLS, or none free or made in time        Failed: certainly not sent
-//	no file, port or memory for one          NotSent, also after a redirect
+//	no file, port or memory to connect       NotSent, also after a redirect
 //	a connection, but no complete response:
 //	timeout, broken, attempt stopped         Unknown: it may have reached the target
 //

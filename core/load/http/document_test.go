@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
+// response returns a response with status 200. whole is false if only the beginning of its body was read.
 func response(encoding string, body []byte, whole bool) Answer {
 	got := Answer{Header: http.Header{}, Body: body, Whole: whole}
 	got.Status, got.Outcome = http.StatusOK, stats.OK

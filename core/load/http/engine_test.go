@@ -24,7 +24,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// machine is an Env with the machine's clock and only what an engine needs.
+// machine is an Env with the real clock and only the methods that an engine needs.
 type machine struct {
 	core.Env
 	boot time.Time
@@ -88,6 +88,7 @@ func (b *book) outcomes() (n [5]int) {
 	return n
 }
 
+// engine returns an Engine with the default configuration.
 func engine(t *testing.T) *Engine {
 	e, err := New(Config{})
 	require.NoError(t, err)
@@ -168,7 +169,7 @@ func TestEveryArrivalIsSentOnceAndAnswered(t *testing.T) {
 	require.EqualValues(t, 2000, received.Load())
 }
 
-func TestStallShowsInLatencyFromThePlan(t *testing.T) {
+func TestLatencyCountsFromThePlannedTimeDuringAStall(t *testing.T) {
 	open := make(chan struct{})
 	url, _ := serve(t, func(http.ResponseWriter, *http.Request) { <-open })
 	var openedAt core.Instant
@@ -201,7 +202,7 @@ func TestArrivalsBeyondTheBoundAreNotStarted(t *testing.T) {
 	require.Equal(t, b.released, b.outcomes()[stats.OK])
 }
 
-func TestSentButUnansweredIsUnknown(t *testing.T) {
+func TestARequestWithoutAResponseCountsAsUnknown(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	url, received := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
@@ -213,7 +214,7 @@ func TestSentButUnansweredIsUnknown(t *testing.T) {
 	require.EqualValues(t, 20, received.Load())
 }
 
-func TestRefusedIsFailed(t *testing.T) {
+func TestARefusedConnectionCountsAsFailed(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())

@@ -41,8 +41,8 @@ func (c *checks) foresee(got *Answer) (outcome stats.Outcome, cause string) {
 	return stats.OK, ""
 }
 
-// Explain sets the sample's exchange, if the call's recorder wants it for the present outcome. A caller that changes
-// the outcome calls it again.
+// Explain attaches the request and its response to the sample, as a load.Exchange, if the call's recorder wants an
+// example of the present outcome. A caller that changes the outcome must call it again.
 func (a *Answer) Explain() {
 	if a.exchanges != nil && a.exchanges.WantsExchange(a.step, a.Outcome, a.Status, a.Cause) {
 		a.Exchange = &load.Exchange{Exchange: a.describe(), Before: a.before}

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// explained sends 20 requests and returns the failures that a worker would report.
+// explained sends 20 requests and returns their tally, with the examples of failures that a worker would report.
 func explained(t *testing.T, target load.Target) stats.Tally {
 	t.Helper()
 	a := assignment(target.URL, 200, 100*time.Millisecond)
@@ -110,6 +110,7 @@ func TestAFailureBeforeAnyResponseSaysWhatIsKnown(t *testing.T) {
 	require.Equal(t, stats.Content{}, f.Answer)
 }
 
+// A response that has already failed a check of its time is wanted as an example, even before its body is read.
 func TestALateResponseIsKnownBeforeItsBodyIsRead(t *testing.T) {
 	var tally load.Tally
 	late := Answer{exchanges: &tally, checks: newChecks([]load.Check{{Kind: load.CheckTime, Want: "1ms"}})}

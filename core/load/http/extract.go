@@ -19,14 +19,16 @@ import (
 // Extractor takes values out of responses. It may be used from any number of goroutines.
 type Extractor struct{ wanted []extraction }
 
-// extraction is a load.Provide that is ready to be used.
+// extraction is a load.Provide, the description of a value to extract, with its JSONPath or its regular expression
+// compiled.
 type extraction struct {
 	load.Provide
 	path    *jsonpath.Path
 	pattern *regexp.Regexp
 }
 
-// NewExtractor returns an extractor of valid selections. A JSON body is validated once for all of them.
+// NewExtractor returns an extractor of the wanted values, whose descriptions must be valid. A JSON body is validated
+// once for all of them.
 func NewExtractor(wanted []load.Provide) (*Extractor, error) {
 	e := &Extractor{wanted: make([]extraction, len(wanted))}
 	for i, w := range wanted {
@@ -122,7 +124,8 @@ func withoutEscapes(value, encoding string) string {
 	return value
 }
 
-// match returns the first group of a regular expression, or the whole match if the expression has no group.
+// match returns the first group of a regular expression, or the whole match if the expression has no group. With
+// Random, at selects one of the matches, as in pick.
 func (w *extraction) match(body []byte, at float64) (string, bool) {
 	var groups [][]byte
 	if w.Random {
@@ -139,7 +142,7 @@ func (w *extraction) match(body []byte, at float64) (string, bool) {
 	return string(groups[1]), true
 }
 
-// pick returns the element at a fraction of a list. ok is false if the list is empty.
+// pick returns the element at the relative position at, which is in [0, 1). ok is false if the list is empty.
 func pick[T any](list []T, at float64) (element T, ok bool) {
 	if len(list) == 0 {
 		return element, false
@@ -147,7 +150,7 @@ func pick[T any](list []T, at float64) (element T, ok bool) {
 	return list[int(at*float64(len(list)))], true
 }
 
-// pickIn returns the element at a fraction of a JSON array. ok is false if the value is not an array, or is empty.
+// pickIn is like pick, for a JSON array. ok is false if the value is not an array, or is empty.
 func pickIn(array load.Value, at float64) (value load.Value, ok bool) {
 	var elements []json.RawMessage
 	if !array.JSON || json.Unmarshal([]byte(array.Value), &elements) != nil || len(elements) == 0 {

@@ -27,8 +27,8 @@ var errNoStreams = errors.New("the target allows no stream on a new HTTP/2 conne
 const (
 	frameSize      = 16 << 10 // the maximum, in both directions: what every peer accepts (RFC 9113, 4.2)
 	firstWindow    = 65535    // the initial flow-control window (RFC 9113, 6.9.2)
-	headerTable    = 4096
-	defaultStreams = 1000 // concurrent streams on a connection whose target names no limit
+	headerTable    = 4096     // the size of the HPACK table for header compression
+	defaultStreams = 1000     // concurrent streams on a connection whose target names no limit
 	// ownWindow is our flow-control window: what a target may send without waiting. Bodies are discarded as they
 	// arrive, so it costs no memory.
 	ownWindow = math.MaxInt32
@@ -36,8 +36,9 @@ const (
 	lastStream = 1 << 30
 )
 
-// shared is an HTTP/2 connection. A request queues its stream and waits for the stream to end. One goroutine writes all
-// that is queued at once (http2_write.go); another reads the responses into their streams (http2_read.go).
+// shared is an HTTP/2 connection, which many requests share. A request queues its stream and waits for the stream to
+// end. One goroutine writes all that is queued at once (http2_write.go); another reads the responses into their streams
+// (http2_read.go).
 //
 // Only frames and header compression come from a library. The client of net/http is not used, because it needs a system
 // call and a goroutine for each request, and does not tell whether a request was written.
@@ -47,17 +48,17 @@ type shared struct {
 	closed   atomic.Bool  // the connection takes no more requests
 	lastRead atomic.Int64 // the core.Instant of the last read
 
-	// Guarded by the origin's lock.
+	// Guarded by the lock of the origin, which is the pool of connections to one scheme, host and port.
 	active int       // requests in flight on the connection
 	empty  time.Time // when active last fell to 0
 	silent silence
 
-	mu      sync.Mutex // guards the fields below, and the streams; the origin's lock is not taken under it
-	work    sync.Cond  // wakes the writer
-	framer  *http2.Framer
-	streams map[uint32]*stream // streams that were written and have not ended
-	outgoing
-	incoming
+	mu       sync.Mutex // guards the fields below, and the streams; the origin's lock is not taken under it
+	work     sync.Cond  // wakes the writer
+	framer   *http2.Framer
+	streams  map[uint32]*stream // streams that were written and have not ended
+	outgoing                    // the state of the writer
+	incoming                    // the state of the reader
 }
 
 // newShared starts HTTP/2 on a connection, and waits for the target's settings: they limit the concurrent streams, and
@@ -101,7 +102,8 @@ func (s *shared) refuseMore() {
 	}
 }
 
-// tooLate returns the failure of a request that a connection did not take. Called under the lock.
+// tooLate returns the failure of a request that the connection did not write, because it had stopped taking requests.
+// Called under the lock.
 func (s *shared) tooLate() *failure {
 	return &failure{outcome: stats.Failed, cause: causeClosed, resends: resendsOfHTTP2, tooLate: s.nextID > 1}
 }
@@ -175,9 +177,9 @@ func (s *shared) isOver() bool {
 
 // stream is one request on an HTTP/2 connection. Until it has ended, the connection's lock guards it and its response.
 type stream struct {
-	on      *shared
+	on      *shared // the connection that carries the stream
 	request *Request
-	got     *Answer
+	got     *Answer // the response, as far as it has arrived
 	sent    core.Instant
 	done    sync.WaitGroup
 

@@ -91,7 +91,7 @@ func TestAnHTTP2StreamThatEndsEarlyLeavesItsConnectionUsable(t *testing.T) {
 	}
 }
 
-// writeFields writes a header of names and values.
+// writeFields writes a HEADERS frame. fields has names and values in turn, and last ends the stream.
 func (c *h2Conn) writeFields(stream uint32, last bool, fields ...string) {
 	var block headerBlock
 	encoder := hpack.NewEncoder(&block)
@@ -108,6 +108,7 @@ func withFields(fields ...string) func(*h2Conn, uint32) {
 	return func(c *h2Conn, id uint32) { c.writeFields(id, true, append([]string{":status", "200"}, fields...)...) }
 }
 
+// withBody responds with 200, the given Content-Length, and a padded body.
 func withBody(length, body string) func(*h2Conn, uint32) {
 	return func(c *h2Conn, id uint32) {
 		c.writeFields(id, false, ":status", "200", "content-length", length)

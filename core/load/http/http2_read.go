@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// errMalformed is about a response or a frame that HTTP/2 does not allow.
+// errMalformed is the error for a response or a frame that HTTP/2 does not allow.
 var errMalformed = errors.New(causeMalformed)
 
 // maxUnwritten bounds the queued replies to a target that sends frames but does not read, in bytes.
@@ -31,7 +31,7 @@ type incoming struct {
 	endsStream bool                // no body follows the current header
 }
 
-// timedReader notes when something was last read.
+// timedReader reads from an HTTP/2 connection that requests share (type shared), and records the time of the last read.
 type timedReader struct{ *shared }
 
 func (r timedReader) Read(b []byte) (int, error) {
@@ -199,7 +199,7 @@ func (s *shared) takeReset(st *stream, code http2.ErrCode) {
 	}
 }
 
-// addField is called by the decoder.
+// addField collects a decoded header field, unless the header is too large. The HPACK decoder calls it.
 func (s *shared) addField(field hpack.HeaderField) {
 	s.fieldsSize = min(s.fieldsSize+field.Size(), math.MaxInt32)
 	if s.fieldsSize <= maxHeader {
@@ -261,11 +261,12 @@ func (st *stream) takeHeader(head responseHead, fields []hpack.HeaderField) {
 	st.keep = int(min(int64(st.keep), MaxKept, st.maxAnswer()))
 }
 
+// maxAnswer returns how many bytes of the response's body are read at most.
 func (st *stream) maxAnswer() int64 {
 	return st.request.maxAnswer(st.on.origin.client.config.MaxAnswer)
 }
 
-// takeData counts a part of a body, and keeps what the request asks for.
+// takeData handles a DATA frame: it counts the bytes, and keeps as much of the body as the request asks for.
 func (s *shared) takeData(st *stream, f *http2.DataFrame) {
 	s.consumed += f.Length
 	if s.consumed >= ownWindow/4 {
@@ -290,7 +291,7 @@ func (s *shared) takeData(st *stream, f *http2.DataFrame) {
 	}
 }
 
-// complete ends a stream that the target has ended.
+// complete finishes a stream after the target has sent the end of its response.
 func (s *shared) complete(st *stream) {
 	if len(st.unsent) > 0 { // the target has responded before the whole request body was sent
 		s.reset(st)

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// serveFrames starts an HTTP/2 server without TLS that passes on every frame, and returns a client for it.
+// serveFrames starts an HTTP/2 server without TLS, and returns a client for it. The server sends the settings in first,
+// and then calls on with each frame that it receives.
 func serveFrames(t *testing.T, first []http2.Setting, on func(*h2Conn, http2.Frame)) *single {
 	url := serveRaw(t, func(conn net.Conn, from *bufio.Reader) {
 		_, _ = io.CopyN(io.Discard, from, int64(len(http2.ClientPreface)))
@@ -77,7 +78,7 @@ func TestGoAwayIsSentBeforeAConnectionIsClosed(t *testing.T) {
 	}
 }
 
-func TestTEHasOnlyTheValueTrailersInHTTP2(t *testing.T) {
+func TestTEHeaderHasOnlyTheValueTrailersInHTTP2(t *testing.T) {
 	trailers := []hpack.HeaderField{{Name: "te", Value: "trailers"}}
 	for value, want := range map[string][]hpack.HeaderField{
 		"gzip": {}, "trailers": trailers, "gzip, Trailers": trailers,

@@ -122,6 +122,7 @@ func TestTheConfiguredHTTPVersionIsUsed(t *testing.T) {
 	both.EnableHTTP2 = true
 	both.StartTLS()
 	defer both.Close()
+	// These two servers speak only HTTP/1.
 	old, oldTLS := httptest.NewServer(handler), httptest.NewUnstartedServer(handler)
 	defer old.Close()
 	oldTLS.Config.ErrorLog = log.New(io.Discard, "", 0)

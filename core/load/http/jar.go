@@ -54,7 +54,8 @@ func setCookies(header http.Header) (set []*http.Cookie) {
 	return set
 }
 
-// withCookies adds cookies to the cookies in headers, and replaces cookies of the same name.
+// withCookies returns headers with the cookies of set added to the Cookie header. They replace cookies of the same
+// name.
 func withCookies(headers []load.Header, set []*http.Cookie) []load.Header {
 	if len(set) == 0 {
 		return headers
@@ -79,7 +80,8 @@ func withCookies(headers []load.Header, set []*http.Cookie) []load.Header {
 	return append(headers, load.Header{Name: "Cookie", Value: strings.Join(pairs, "; ")})
 }
 
-// cookiePairs returns cookies as they were set (RFC 6265, 5.4), except the cookies that the response deletes.
+// cookiePairs formats the cookies that a response sets as name=value pairs for a Cookie header (RFC 6265, 5.4). It
+// omits the cookies that the response deletes.
 func cookiePairs(set []*http.Cookie) (pairs []string) {
 	for _, c := range set {
 		switch {

@@ -19,6 +19,7 @@ func TestAJarReturnsCookiesOnlyToTheirHost(t *testing.T) {
 	require.Empty(t, jar.Cookies(other))
 }
 
+// The test covers the forms of Expires and Max-Age that RFC 6265 accepts, and some that it ignores.
 func TestCookiesAreDeletedInEveryFormOfTheRFC(t *testing.T) {
 	shop := &url.URL{Scheme: "http", Host: "shop.example"}
 	for attributes, isKept := range map[string]bool{

@@ -26,7 +26,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// counted returns the statistics of a run's samples, without the traffic.
+// counted returns the statistics of the samples that the test's recorder b has got, without bytes, connections and
+// phase times.
 func counted(b *book) (sum stats.Tally) {
 	for _, s := range b.samples {
 		sum.Sent(withoutTraffic(s).Measured())
@@ -49,7 +50,7 @@ func causes(b *book) map[string]uint64 {
 	return found
 }
 
-// single sends one request at a time to one origin, without an engine.
+// single sends the same request again and again to one origin, directly through a Client instead of a load engine.
 type single struct {
 	client  *Client
 	request *Request
@@ -75,7 +76,7 @@ func (s *single) exchange() load.Sample {
 // The target closes a connection after a response without announcing it. A request in transit at that time was
 // certainly not processed: it is sent again, once, and counted.
 func TestARequestThatCrossesTheEndOfItsConnectionIsSentAgain(t *testing.T) {
-	if !canInspect {
+	if !canInspect { // Only some platforms show whether the target has acknowledged a request's bytes.
 		t.Log("nobody can tell on this system")
 		return
 	}
@@ -215,7 +216,7 @@ func h2Assignment(url string, perSecond uint64, d time.Duration) load.Assignment
 	return a
 }
 
-// net/http's own transport resends such a request repeatedly.
+// A request whose HTTP/2 stream is reset may have been processed, although net/http's own transport resends it.
 func TestAStreamThatTheTargetResetIsNotSentAgain(t *testing.T) {
 	for code, cause := range map[http2.ErrCode]string{
 		http2.ErrCodeInternal: causeResetStream, http2.ErrCodeProtocol: causeResetStream,
@@ -311,7 +312,7 @@ func TestARequestIsSentAgainAsOftenAsNetHTTPDoes(t *testing.T) {
 
 // GOAWAY names the last request that the target may process. Later requests are sent on another connection.
 func TestRequestsAfterTheLastStreamOfAGoAwayUseAnotherConnection(t *testing.T) {
-	var processed, ended atomic.Int64 // the number of the first connection with a fourth request
+	var processed, ended atomic.Int64 // ended is the number of the first connection that gets a fourth request
 	s := serveHTTP2(t, func(c *h2Conn, stream uint32) bool {
 		if stream > 5 && (ended.CompareAndSwap(0, c.number) || ended.Load() == c.number) {
 			if stream == 7 {

@@ -19,8 +19,8 @@ type carrier interface {
 	// or nil if it has read the response to its end, and has kept what got.keep asks for. With got.noHeader, the
 	// response may have no header.
 	send(r *Request, deadline time.Time, got *Answer) (body io.Reader, f *failure)
-	// release returns the connection, and adds to a sample what was transferred. whole reports that the response was
-	// read to its end.
+	// release gives the connection back to its origin, and adds to a sample what was transferred. whole reports that
+	// the response was read to its end.
 	release(whole bool, to *load.Sample)
 	// abort makes send and the reads of its body fail. Any goroutine may call it, also before send.
 	abort()
@@ -167,7 +167,7 @@ func (o *origin) await(signal <-chan struct{}, deadline time.Time, late *failure
 	}
 }
 
-// way is how a request gets a connection. If all fields are nil, the caller has to make a connection.
+// way is the result of take: how a request gets a connection. If all fields are nil, the caller has to make one.
 type way struct {
 	carrier carrier         // an existing connection or stream
 	making  *making         // a connection in progress: try again when it is done

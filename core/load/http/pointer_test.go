@@ -12,7 +12,8 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// checkPointer compares valueAt with a search in what package json has decoded.
+// checkPointer requires that valueAt finds the same value for a JSON pointer as a lookup in the document that
+// encoding/json has decoded.
 func checkPointer(t require.TestingT, text, pointer string) {
 	var node any
 	decoder := json.NewDecoder(strings.NewReader(text))

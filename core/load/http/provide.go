@@ -14,10 +14,10 @@ import (
 // maxSearched is the maximum size of a body, in bytes, that is searched with a JSON pointer.
 const maxSearched = 64 << 10
 
-// provider extracts values from responses and reports them, each value once in a run of the engine. A nil provider
-// extracts nothing.
+// provider extracts the values that a job file asks for under "provide", such as a login token, from responses. It
+// reports each value once in a run of the engine. A nil provider extracts nothing.
 type provider struct {
-	pass    func(load.Value)
+	pass    func(load.Value)               // reports a value
 	missing atomic.Pointer[[]load.Provide] // the values that were not found yet; nil: none
 	mu      sync.Mutex                     // held to change missing
 }

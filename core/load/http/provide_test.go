@@ -22,7 +22,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// provided runs a short load with several requests at once and returns the provided values by name.
+// provided runs a short load with several requests at once, and returns the provided values by name. A provided value
+// is a part of a response that the load extracts and passes on; see load.Provide.
 func provided(t *testing.T, url string, provides ...load.Provide) map[string]string {
 	t.Helper()
 	var (
@@ -82,9 +83,9 @@ func TestTheFirstResponseThatHasAValueProvidesIt(t *testing.T) {
 		load.Provide{Name: "other", Header: "X-Other"}, load.Provide{Name: "bytes", Header: "X-Bytes"}))
 }
 
-func TestWhatIsTooLongIsNotProvided(t *testing.T) {
+func TestValuesThatAreTooLongOrInInvalidJSONAreNotProvided(t *testing.T) {
 	for name, c := range map[string]struct {
-		token, after string
+		token, after string // the JSON value, and the text that follows the JSON object in the body
 		want         map[string]string
 	}{
 		"longest value": {strings.Repeat("x", load.MaxValue), "", map[string]string{
@@ -141,6 +142,7 @@ func TestValuesAreFoundInCompressedResponses(t *testing.T) {
 		require.Equal(t, map[string]string{"token": "t1"},
 			provided(t, url, load.Provide{Name: "token", Pointer: "/token"}), encoding)
 	}
+	// A body that expands beyond MaxKept is not decoded.
 	bomb := strings.Repeat(encoded(strings.Repeat(" ", MaxKept/64), "gzip"), 64) + encoded(body, "gzip")
 	require.Nil(t, new(response("gzip", []byte(bomb), true)).Decoded())
 	for encoding, answer := range map[string]string{"br": "no brotli", "compress": body} {
@@ -204,7 +206,7 @@ func TestResponsesAreSearchedWithoutTheLock(t *testing.T) {
 	p.take(&Answer{Body: []byte(`{"id": 1}`), Whole: true}) // does not return if it needs the lock
 }
 
-func TestOnlyHeadersAndCookiesNeedTheHeader(t *testing.T) {
+func TestAnExtractorNeedsResponseHeadersOnlyForHeadersAndCookies(t *testing.T) {
 	for provided, want := range map[load.Provide]bool{
 		{Header: "Location"}: true, {Cookie: "id"}: true, {Pointer: "/a"}: false, {Path: "$.a"}: false,
 		{Pattern: "a"}: false,

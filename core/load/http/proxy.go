@@ -28,7 +28,8 @@ type proxy struct {
 
 const proxyAuthorization = "Proxy-Authorization"
 
-// proxyOf returns the proxy of a valid target. A header takes precedence over a user in the URL of the proxy.
+// proxyOf returns the proxy of a valid target. A Proxy-Authorization header of the target takes precedence over the
+// credentials in the URL of the proxy.
 func proxyOf(t load.Target) proxy {
 	u, err := url.Parse(t.Proxy)
 	if t.Proxy == "" || err != nil {
@@ -51,7 +52,7 @@ func proxyOf(t load.Target) proxy {
 	return p
 }
 
-// namesURL reports whether requests to the origin name their whole URL.
+// namesURL reports whether requests to the origin have an absolute URL in their request line.
 func (k originKey) namesURL() bool { return k.proxy.address != "" && !k.needsTunnel() }
 
 func (k originKey) needsTunnel() bool {
@@ -130,6 +131,7 @@ func readStatus(from *textproto.Reader) (int, error) {
 	return strconv.Atoi(found[1])
 }
 
+// oneByte is a Reader that reads at most one byte at a time.
 type oneByte struct{ io.Reader }
 
 func (r oneByte) Read(b []byte) (int, error) { return r.Reader.Read(b[:min(len(b), 1)]) }

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// forwarding starts a proxy that knows one user. It records the requests that it gets.
+// forwarding starts a proxy that accepts only the user ann with the password s. It records its requests in seen.
 func forwarding(t *testing.T, seen *[]string) *httptest.Server {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		*seen = append(*seen, r.Method+" "+r.RequestURI)
@@ -113,7 +113,7 @@ func TestAProxyLeadsToAllowedTargetsOnly(t *testing.T) {
 
 // One fake server acts as both proxy and target: its response to CONNECT is followed by the target's response on the
 // same connection.
-func TestAnySuccessOpensATunnel(t *testing.T) {
+func TestAny2xxResponseToConnectOpensATunnel(t *testing.T) {
 	for head, opens := range map[string]bool{
 		"HTTP/1.1 204 No Content": true,
 		"HTTP/1.0 200":            true,

@@ -101,7 +101,7 @@ func (p playedAnswer) writeTo(conn net.Conn, size int) {
 	}
 }
 
-// measure returns the samples of three requests.
+// measure returns the samples of three requests whose responses arrive in parts of the given size.
 func (p playedAnswer) measure(t *testing.T, size int, statusOnly bool) (samples []load.Sample) {
 	target := assignment("http://127.0.0.1/", 1, time.Second).Target
 	target.MaxAnswer = 100

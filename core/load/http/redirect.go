@@ -91,8 +91,8 @@ func escapeLocation(location string) string {
 	return origin + rest
 }
 
-// isSameHost reports whether u has the same host as r. A target that is addressed with its own Host header uses
-// that host in its redirects: then u is changed to r's host.
+// isSameHost reports whether u has the same host as r. If r has a custom Host header, the server uses that name in its
+// redirects. The name then counts as the same host, and isSameHost changes u to the host of r's URL.
 func (r *Request) isSameHost(u *url.URL) bool {
 	own, _, _ := net.SplitHostPort(r.address)
 	if host, err := asciiHost(u); err == nil && strings.EqualFold(host, own) {

@@ -108,7 +108,7 @@ func TestRunningOutOfSocketsBetweenRedirectsCountsAsNotSent(t *testing.T) {
 	require.EqualValues(t, received.Load(), sample.Followed, "the target received Sent + Followed requests")
 }
 
-func TestBothFormsOfAHostNameAreTheSameHost(t *testing.T) {
+func TestUnicodeAndPunycodeNamesAreTheSameHost(t *testing.T) {
 	const unicode, ascii = "http://bücher.test/", "http://xn--bcher-kva.test/"
 	for from, to := range map[string]string{unicode: ascii, ascii: unicode} {
 		r, err := NewRequest(load.Target{Method: "GET", URL: from, Redirects: 1})
@@ -196,7 +196,8 @@ func TestCookiesAreSentToTheirPathsInRedirects(t *testing.T) {
 	}
 }
 
-// A target that is reached by its address uses the name from the Host header in its redirects.
+// The URL has the target's IP address, but the target redirects to the name in the Host header. The redirected requests
+// must still go to that IP address.
 func TestARedirectToTheHostOfTheHeaderStaysAtTheTarget(t *testing.T) {
 	secure := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer secure.Close()

@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
+// Refill builds a request from an earlier request and a changed target. It must leave the earlier request unchanged.
 func TestARefilledRequestEqualsANewOne(t *testing.T) {
 	first := load.Target{Method: "POST", URL: "http://shop.example/1", Body: []byte("a")}
 	first.Headers = []load.Header{{Name: "Host", Value: "a.example"}}

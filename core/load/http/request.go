@@ -254,5 +254,5 @@ func (r *Request) uploads() (parts [][]byte) {
 	return slices.DeleteFunc(parts, func(part []byte) bool { return len(part) == 0 })
 }
 
-// isLong reports whether a socket may not take the request at once.
+// isLong reports whether the request is so large that a write to a socket may block.
 func (r *Request) isLong() bool { return len(r.text) > writtenAtOnce || len(r.target.Uploads) > 0 }

@@ -14,14 +14,16 @@ func TestRequestsAreRetriedUpToTheConfiguredLimit(t *testing.T) {
 	for name, c := range map[string]struct {
 		answers []int // the status of each response; 0: the connection is closed instead
 		retries uint32
-		status  int
+		status  int // the wanted status and outcome of the last attempt
 		outcome stats.Outcome
-		resent  uint32
+		resent  uint32 // the wanted number of retries
 	}{
-		"at once":               {[]int{200}, 2, 200, stats.OK, 0},
-		"after two":             {[]int{503, 0, 200}, 2, 200, stats.OK, 2},
-		"never":                 {[]int{502, 429, 504, 200}, 2, 504, stats.Failed, 2},
-		"its own fault":         {[]int{404, 200}, 2, 404, stats.Failed, 0},
+		"at once":   {[]int{200}, 2, 200, stats.OK, 0},
+		"after two": {[]int{503, 0, 200}, 2, 200, stats.OK, 2},
+		"never":     {[]int{502, 429, 504, 200}, 2, 504, stats.Failed, 2},
+		// A client error is not retried.
+		"its own fault": {[]int{404, 200}, 2, 404, stats.Failed, 0},
+		// Without Target.Retries, nothing is retried.
 		"nobody asked for that": {[]int{503, 200}, 0, 503, stats.Failed, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

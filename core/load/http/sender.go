@@ -18,6 +18,7 @@ type sender struct {
 
 // send sends one request and records how it ended.
 func (s *sender) send(arrival arrivals.Arrival) {
+	// The provider searches responses for values that later workflows need, until it has found them all.
 	searching := s.provider.isSearching()
 	call := Call{
 		Request: s.request, Planned: arrival.Planned, StatusOnly: !searching, Counts: s.requests, Exchanges: s.explains,

@@ -28,7 +28,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// keyPair returns a certificate that is its own authority, and its key, both as PEM.
+// keyPair returns a self-signed certificate and its key, both as PEM.
 func keyPair(t *testing.T) []byte {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
@@ -61,7 +61,7 @@ func TestTheClientCertificateIsPresented(t *testing.T) {
 	require.Equal(t, stats.Failed, sample.Outcome)
 }
 
-func TestTheMaximumOfConnectionsIsKept(t *testing.T) {
+func TestTheConnectionLimitIsNotExceeded(t *testing.T) {
 	const maximum, requests = 3, 60
 	for _, h2 := range []bool{false, true} {
 		var open, maxOpen atomic.Int64
@@ -141,7 +141,8 @@ func TestAResponseIsReadUpToTargetMaxAnswer(t *testing.T) {
 	}
 }
 
-// Thousands of requests can wait for a stalled target.
+// A request takes a read buffer only when its response arrives, because thousands of requests can wait for a stalled
+// target.
 func TestWaitingForAnAnswerNeedsNoBuffer(t *testing.T) {
 	if !canInspect {
 		t.Log("this system cannot wait without one")

@@ -12,6 +12,7 @@ func hasNothingToRead(c net.Conn) bool {
 	return nothing
 }
 
+// control calls f with the file descriptor of a connection, if it has one.
 func control(c net.Conn, f func(fd uintptr)) {
 	if raw, ok := c.(syscall.Conn); ok {
 		if raw, err := raw.SyscallConn(); err == nil {

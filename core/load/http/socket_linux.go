@@ -10,7 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// canInspect reports whether the system shows unacknowledged bytes, and waits for data without a buffer.
+// canInspect reports whether this platform can count a socket's unacknowledged bytes, and wait for data without a read
+// buffer.
 const canInspect = true
 
 // unacknowledged returns how many bytes written to a TCP connection the peer's system has not acknowledged.

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// The HTTP/2 stream of an abandoned request becomes usable only later, when no other request is left whose end could
-// wake the waiting request.
+// The server allows one HTTP/2 stream. After a request has timed out, its stream becomes usable only a moment later.
+// The next request waits for that stream, and must get it although no other request is left whose end could wake it.
 func TestARequestGetsTheStreamOfAnAbandonedRequest(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/stalled" {

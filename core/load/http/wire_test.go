@@ -51,7 +51,9 @@ func listen(t *testing.T) (url string, requests <-chan string) {
 	return "http://" + l.Addr().String(), bytes
 }
 
-func TestRequestCarriesNothingExtra(t *testing.T) {
+// In these tests, a book records the samples of a run. Its method outcomes counts the requests that were ok, failed,
+// unknown, not sent and interrupted, in this order.
+func TestRequestHasNoExtraHeaders(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		target load.Target
@@ -104,7 +106,7 @@ func TestARedirectIsAnOrdinaryResponse(t *testing.T) {
 	require.Equal(t, 302, b.samples[0].Status)
 }
 
-func TestAnswerIsReadNoFurtherThanTheBound(t *testing.T) {
+func TestResponseIsReadOnlyUpToTheSizeLimit(t *testing.T) {
 	url, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		for r.Context().Err() == nil { // an endless body
 			if _, err := w.Write(make([]byte, 1000)); err != nil {
@@ -119,7 +121,7 @@ func TestAnswerIsReadNoFurtherThanTheBound(t *testing.T) {
 	require.Equal(t, [5]int{3, 0, 0}, b.outcomes())
 }
 
-func TestAnswerThatBreaksOffIsUnknownUnlessItFailed(t *testing.T) {
+func TestTruncatedResponseIsUnknownUnlessItsStatusFails(t *testing.T) {
 	for status, want := range map[int][5]int{200: {0, 0, 5}, 500: {0, 5, 0}} {
 		url, _ := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "100")

@@ -9,7 +9,7 @@ import (
 	"io"
 )
 
-// Rows are the values of an opened table. They may be read from any number of goroutines.
+// Rows are the decompressed values of a Table; see Table.Open. They may be read from any number of goroutines.
 type Rows struct {
 	columns []string
 	text    string   // all values, column by column
@@ -55,7 +55,8 @@ func Pack(columns []string, rows [][]string, needed func(column string) bool) (T
 	return t, nil
 }
 
-// Open decompresses the rows of a valid table. It fails if they do not match it, or exceed MaxText.
+// Open decompresses the rows of a valid table. It fails if they do not match the table's columns and count, or exceed
+// MaxText.
 func (t *Table) Open() (*Rows, error) {
 	cells := len(t.Columns) * int(t.Count)
 	limit := int64(MaxText) + int64(cells)*binary.MaxVarintLen32

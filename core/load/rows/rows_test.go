@@ -55,7 +55,7 @@ func TestEachPassOverATableUsesEveryRowOnce(t *testing.T) {
 	})
 }
 
-func TestRowsAreShuffledAndOtherwiseInOrder(t *testing.T) {
+func TestRowsFollowTheOrderOfTheTable(t *testing.T) {
 	table := rows.Table{Columns: []string{"a"}, Count: 1000, Order: rows.Shuffled}
 	order := func(round uint64) string {
 		var out strings.Builder

@@ -24,7 +24,7 @@ type Order uint8
 
 const (
 	InOrder  Order = iota // the first iteration uses the first row
-	Shuffled              // in another order in each round, in which every row occurs once; the same in each run
+	Shuffled              // each pass through all rows has another order, which is the same in every run
 )
 
 // String returns the order as a job file has it.

@@ -37,7 +37,7 @@ func TestPlaceholdersNameColumnsInAnyLetterCase(t *testing.T) {
 	}
 }
 
-func TestATableWithoutRowsIsStillATable(t *testing.T) {
+func TestATableWithColumnsButNoRowsIsNotZero(t *testing.T) {
 	require.True(t, new(rows.Table).IsZero())
 	require.False(t, (&rows.Table{Columns: []string{"a"}}).IsZero())
 }

@@ -16,7 +16,8 @@ import (
 // Name is the name under which workers offer the engine.
 const Name = "steps"
 
-// Engine runs iterations. Each run has its own connections: see load.Target.OwnConnections.
+// Engine is the load engine for workflows whose iterations consist of steps, which are HTTP requests. Each call of Run
+// has its own connections: see load.Target.OwnConnections.
 type Engine struct {
 	// DataFiles is the folder of the data files that are too large to be sent with a job. Set it before the first run.
 	DataFiles datafile.Folder

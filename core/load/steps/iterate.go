@@ -39,12 +39,12 @@ type run struct {
 	source       *generate.Source // the source of generated values and pauses
 	to           load.Recorder
 	requests     load.RequestRecorder  // nil if the recorder counts neither requests nor steps
-	explains     load.ExchangeRecorder // nil if the recorder wants no exchanges
-	several      bool                  // the arrivals are iterations: each has steps
-	provided     *provided
-	users        []user // the users of a closed plan; each is used by one goroutine at a time
-	rowPerUser   bool   // a user keeps its row
-	keepsDefined bool   // a user keeps its defined values, because it takes some steps only once
+	explains     load.ExchangeRecorder // nil unless the recorder wants requests and responses that explain failures
+	several      bool                  // an arrival is an iteration with steps, and not a single request
+	provided     *provided             // the values that this run passes on to later workflows
+	users        []user                // the users of a closed plan; each is used by one goroutine at a time
+	rowPerUser   bool                  // a user keeps its row
+	keepsDefined bool                  // a user keeps its defined values, because it takes some steps only once
 }
 
 // user is what one user keeps from one iteration to the next. In an open plan, each iteration has a new user.
@@ -52,9 +52,9 @@ type user struct {
 	number uint64 // the number of the user, over all workers
 	owner  uint32 // the http.Call.User of its requests
 	jar    http.Jar
-	now    iteration // the current iteration; reused to avoid allocations
-	way    itinerary.User
-	seen   []provision // the defined values, then the values that once-only steps have provided
+	now    iteration      // the current iteration; reused to avoid allocations
+	way    itinerary.User // the user's progress through the steps, across iterations
+	seen   []provision    // the defined values, then the values that once-only steps have provided
 }
 
 // keep keeps the values of a once-only step (load.Step.Once) for later iterations. If the step is repeated, they
@@ -71,11 +71,11 @@ type iteration struct {
 	run  *run
 	user *user
 	row  rows.Row
-	seen []provision // the defined values, then the values that steps have provided so far
-	made generate.Iteration
-	at   time.Time // the time of the current request, for generated values
+	seen []provision        // the defined values, then the values that steps have provided so far
+	made generate.Iteration // makes the generated and random values of this iteration
+	at   time.Time          // the time of the current request, for generated values
 
-	whole   load.Sample   // the iteration so far
+	whole   load.Sample   // the sample of the iteration as a whole, so far
 	hasSent bool          // a request was tried
 	paused  time.Duration // the total time of its pauses
 }
@@ -144,7 +144,7 @@ func (it *iteration) wait(pause time.Duration) bool {
 // is set, the user may once repeat its login (load.Step.RenewOn) and try again.
 func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
 	step, name := &it.run.steps[i], it.run.plan[i].name
-	var early []load.Sample // the attempts whose outcome depends on the last attempt
+	var early []load.Sample // failed polls, whose outcome depends on the last attempt
 	var sample load.Sample
 	for goesOn := true; goesOn; {
 		before := len(it.seen)
@@ -216,7 +216,7 @@ func (it *iteration) report(step string, sample load.Sample, hasSent bool) {
 	}
 }
 
-// add adds a request to its iteration, which ends like its last request.
+// add adds a request to the sample of its iteration. The iteration gets the outcome of its last request.
 func (it *iteration) add(request *load.Sample) {
 	if it.hasSent {
 		itinerary.AddTraffic(&it.whole, request)
@@ -284,7 +284,8 @@ func (r *run) userOf(arrival arrivals.Arrival) *user {
 	return &r.users[arrival.User]
 }
 
-// send sends the request of step i with the iteration's values. mayBeEarly is http.Answer.MayBeEarly.
+// send sends the request of step i with the iteration's values. mayBeEarly reports that a failure may only mean that
+// the resource is not ready yet, so that polling makes sense.
 func (it *iteration) send(i int) (sample load.Sample, mayBeEarly bool) {
 	step, planned := &it.run.plan[i], it.whole.Planned
 	if it.hasSent {

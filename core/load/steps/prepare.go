@@ -12,13 +12,14 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/http"
 )
 
-// prepared is a step that is ready to be run any number of times.
+// prepared is a step that is ready to be run any number of times. A step may provide values: they are extracted from
+// its response, for the placeholders of later steps and workflows.
 type prepared struct {
 	name      string // empty for a target without steps
 	target    load.Target
 	request   *http.Request                // nil if the step has placeholders: fill then builds each request
 	first     atomic.Pointer[http.Request] // the first request that fill has built; the template for later requests
-	extractor *http.Extractor              // nil if the step provides nothing, or selects it by placeholders
+	extractor *http.Extractor              // nil if the step provides nothing, or its selectors have placeholders
 	picks     bool                         // a provided value is a random element of a list
 	needed    []string                     // values that later steps need
 }
@@ -83,7 +84,7 @@ func newExtractor(wanted []load.Provide) (*http.Extractor, error) {
 	return http.NewExtractor(wanted)
 }
 
-// generated returns the expressions of an iteration, by the names of their placeholders.
+// generated returns the expressions that generate values in an iteration, by the names of their placeholders.
 func generated(t *load.Target) map[string]generate.Expression {
 	found := map[string]generate.Expression{}
 	for _, name := range t.UsedInIteration() {
@@ -122,7 +123,7 @@ func (p *prepared) fill(
 	return request, extractor, err
 }
 
-// provided passes on the first value of each name, for later workflows.
+// provided passes on the first value that any response provides under each name, for later workflows.
 type provided struct {
 	pass func(load.Value)
 	mu   sync.Mutex

@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/http"
 )
 
+// A workflow provides values from its responses to later workflows. If two responses arrive at once, all passed values
+// must come from the same response.
 func TestValuesOfOneResponseStayTogether(t *testing.T) {
 	answer := func(user string) []load.Value {
 		return []load.Value{{Name: "token", Value: user}, {Name: "sid", Value: user}}
@@ -28,6 +30,8 @@ func TestValuesOfOneResponseStayTogether(t *testing.T) {
 	require.Equal(t, answer("ann"), passed)
 }
 
+// The gate fills in a request's placeholders, and turns escapes such as ${!user} into literal text. The worker must not
+// take that text for a placeholder.
 func TestARequestThatTheGateHasFilledIsNotFilledAgain(t *testing.T) {
 	written := load.Target{Method: "GET", URL: "http://127.0.0.1/${!user}/${!!name}"}
 	filled, missing := written.FillProvided(func(string) (load.Value, bool) { return load.Value{}, false })

@@ -24,7 +24,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// machine is the part of an Env that the engine needs.
+// machine implements, with the real clock, the methods of core.Env that the engine needs.
 type machine struct {
 	core.Env
 	booted time.Time
@@ -61,7 +61,7 @@ func newShop(t *testing.T) *shop {
 		s.logins[form.User]++
 		s.mu.Unlock()
 		nethttp.SetCookie(w, &nethttp.Cookie{Name: "sid", Value: "s-" + form.User, Path: "/"})
-		if form.User != "silent" {
+		if form.User != "silent" { // the user "silent" gets a response without a token
 			fmt.Fprintf(w, `{"token": "t-%s", "items": [{"id": 1, "price": 9}, {"id": 2, "price": 3}]}`, form.User)
 		}
 	})
@@ -98,6 +98,8 @@ func (s *shop) session(t *testing.T, users ...string) load.Target {
 	return request
 }
 
+// run runs that many iterations at a constant rate, and returns their tally. provided, if it is set, gets the values
+// that steps take from responses.
 func run(t *testing.T, target load.Target, iterations uint64, provided func(load.Value)) stats.Tally {
 	engine, err := steps.New(http.Config{})
 	require.NoError(t, err)

@@ -59,7 +59,7 @@ func TestValuesOfAnyTypeAreSentBack(t *testing.T) {
 	}, sent)
 }
 
-func TestAValueThatIsTooLongIsNamed(t *testing.T) {
+func TestTheErrorNamesAProvidedValueThatIsTooLong(t *testing.T) {
 	server := httptest.NewServer(nethttp.HandlerFunc(func(w nethttp.ResponseWriter, _ *nethttp.Request) {
 		_, _ = io.WriteString(w, `{"cart": ["`+strings.Repeat("a", load.MaxValue)+`"]}`)
 	}))

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/datafile"
 )
 
-// readUploads gives the uploads of requests their content. Each file is read once.
+// readUploads fills in the content of the files that requests upload, from the worker's copies, unless the content came
+// with the job. Each file is read once.
 func readUploads(requests []*load.Target, from datafile.Folder) (err error) {
 	contents := map[string][]byte{} // by checksum
 	for _, t := range requests {

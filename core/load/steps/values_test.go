@@ -37,7 +37,9 @@ func pathsOf(t *testing.T, plan load.Plan, iteration load.Iteration) (paths []st
 	return paths
 }
 
-func TestAUserWithAStepThatItTakesOnceKeepsItsValues(t *testing.T) {
+// A step with Once runs only in a user's first iteration. The user then keeps its defined values, such as id, for its
+// later iterations.
+func TestAUserWithAOnceStepKeepsItsValues(t *testing.T) {
 	plan := load.WithUsers(load.Stage{From: 1, To: 1, For: time.Hour})
 	plan.Iterations = 2
 	for once, want := range map[bool][]string{

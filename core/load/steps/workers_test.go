@@ -65,6 +65,8 @@ func TestOnePlanIsTheSameOnAnyNumberOfWorkers(t *testing.T) {
 	login := load.Target{Method: "POST", URL: "/login", Body: []byte("${name}")}
 	login.Provide = []load.Provide{{Name: "token", Pointer: "/token"}}
 	item := load.Target{Method: "POST", URL: "/item", Body: []byte("${name} with ${token}")}
+	// The variants of an iteration: each logs in every time, once logs in once for each user, made sends generated
+	// values, and shuffled takes the rows in a random order.
 	each := load.Iteration{Rows: table, Steps: []load.Step{
 		{Name: "login", Target: login}, {Name: "item", Target: item},
 	}}
@@ -131,7 +133,8 @@ func TestTheLatestValueOfANameIsUsedUnlessItsStepIsNamed(t *testing.T) {
 	}, requestsOf(t, []load.Plan{plan}, iteration))
 }
 
-// A later step may name the step whose value it needs.
+// A later step may refer to a value as ${id} or as ${login.id}. Either way, that step is not sent if the value is
+// missing.
 func TestAValueIsNeededByEitherOfItsNames(t *testing.T) {
 	for _, name := range []string{"id", "login.id"} {
 		provide := []load.Provide{{Name: "id", Pointer: "/none"}}

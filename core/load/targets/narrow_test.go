@@ -7,7 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// narrowed returns the rules of a worker's list, narrowed by the other lists in turn.
+// narrowed returns the rules of a worker's list of allowed targets (--allow-targets), narrowed by the other lists in
+// turn. An empty list allows every target.
 func narrowed(t *testing.T, worker []string, lists ...[]string) *Rules {
 	parsed, err := Parse(worker)
 	require.NoError(t, err)
@@ -62,6 +63,7 @@ func TestNarrowingLeavesItsReceiverUnchangedAndAcceptsNil(t *testing.T) {
 	}
 }
 
+// The rules can allow a host by its name alone only if every list has that name. Otherwise they need its IP address.
 func TestAnAddressIsNeededUnlessEveryListHasTheName(t *testing.T) {
 	shop, network := []string{"*.example"}, []string{"192.0.2.0/24"}
 	for i, c := range []struct {

@@ -167,7 +167,7 @@ func (r Rules) Check(host string, address netip.Addr) error {
 	return nil
 }
 
-// admits reports whether this one list is empty, or has the host or the address.
+// admits reports whether r's own list, without r.job, is empty or has the host or the address.
 func (r Rules) admits(host string, address netip.Addr) bool {
 	return r.isEmpty() || r.listsName(host) || r.lists(address.Unmap(), netip.Prefix{})
 }

@@ -9,10 +9,11 @@ import (
 )
 
 func TestWhichAddressesAListAllows(t *testing.T) {
+	// A reserved address, such as a cloud's metadata service, is refused unless the list names it explicitly.
 	const notListed, isReserved = "does not list it", "must list"
 	for _, c := range []struct {
 		list, host, address string
-		refusal             string // empty: allowed
+		refusal             string // a part of the error; empty if the address is allowed
 	}{
 		{"", "shop.example", "203.0.113.7", ""},
 		{"", "localhost", "127.0.0.1", ""},

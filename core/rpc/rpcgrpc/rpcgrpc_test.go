@@ -117,7 +117,7 @@ func TestAServiceMayHaveALongName(t *testing.T) {
 	})
 }
 
-func TestACallWithoutAnAnswerHasItsCode(t *testing.T) {
+func TestACallWithoutAResponseIsUnavailableOrDeadlineExceeded(t *testing.T) {
 	options := simtest.Options{Sometimes: []string{"served", "DeadlineExceeded"}}
 	simtest.CheckWith(t, options, func(r *check.Run) {
 		w := r.World(sim.Config{})

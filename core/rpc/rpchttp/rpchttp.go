@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// method is the name under which a node responds to HTTP requests.
+// method is the RPC method that carries HTTP requests.
 const method = "http.request"
 
 // Serve lets a handler respond to the HTTP requests that reach a node. It must be called before the node serves. The

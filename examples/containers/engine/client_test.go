@@ -20,7 +20,7 @@ import (
 // object is a JSON object.
 type object = map[string]any
 
-// docker is a client of the simulated engine.
+// docker is a client of the simulated Docker Engine.
 type docker struct {
 	*testing.T
 	// saw is called with each response. It may be nil.
@@ -135,7 +135,7 @@ func (c container) exec(command string) string {
 	return fmt.Sprint(decode[struct{ ExitCode int }](c.T, c.call(200, "GET", path+"/json", nil)).ExitCode, " ", output)
 }
 
-func demultiplex(frames []byte) string {
+func demultiplex(frames []byte) string { // joins the frames in which Docker sends stdout and stderr
 	var text strings.Builder
 	for len(frames) > 0 {
 		end := 8 + binary.BigEndian.Uint32(frames[4:])

@@ -156,7 +156,7 @@ func TestResponsesAgreeWithTheDescription(t *testing.T) {
 	require.Len(t, checked, 30)
 }
 
-func useSystem(d docker) {
+func useSystem(d docker) { // calls the endpoints for the system and images, and provokes errors
 	d.call(200, "HEAD", "/_ping", nil)
 	for _, path := range []string{"/_ping", "/version", "/info", "/images/json", "/images/redis:7/json"} {
 		d.call(200, "GET", path, nil)
@@ -170,7 +170,7 @@ func useSystem(d docker) {
 	d.call(400, "GET", "/containers/json?filters=x", nil)
 }
 
-func useContainer(d docker) {
+func useContainer(d docker) { // takes a container and a network through their life cycles
 	d.call(201, "POST", "/networks/create", object{"Name": "back", "Labels": object{"a": "b"}})
 	d.call(403, "POST", "/networks/create", object{"Name": "back"})
 	c := d.start(object{

@@ -106,8 +106,8 @@ func TestCommitsSurvivePowerCuts(t *testing.T) {
 		strings.Join(confirmed, ",")+")", fmt.Sprintf("[[%d]]", len(confirmed)-1))
 }
 
-// The comparison with serial orders raises no false alarm for generated IDs, with or without a foreign key, or for
-// random bytes. It leaves a large table unread until a request changes it.
+// The comparison with serial orders raises no false alarm for values that differ in each run ("fresh"): generated IDs,
+// with or without a foreign key, and random bytes. It leaves a large table unread until a request changes it.
 func TestFreshValuesAreRenamed(t *testing.T) {
 	var db *cluster.MySQL
 	start := func(c *cluster.Cluster) *cluster.MySQL {

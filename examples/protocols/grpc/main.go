@@ -22,7 +22,7 @@ func main() {
 	load.Main(map[string]load.Function{"health": health})
 }
 
-// connections has a connection for each target. All users share it, as the parts of a program do.
+// connections has a connection for each target. All users share it, as the goroutines of a real client do.
 var connections sync.Map
 
 func connect(user *load.User) (*grpc.ClientConn, error) {

@@ -24,7 +24,7 @@ func connect(t *testing.T, url string) *pgx.Conn {
 	return conn
 }
 
-// exec fails the test unless the statements succeed, or have the error that is wanted.
+// exec runs statements. They must fail with an error that contains wantError, or succeed if that is empty.
 func exec(t *testing.T, conn *pgx.Conn, sql, wantError string) {
 	t.Helper()
 	_, err := conn.Exec(t.Context(), sql)

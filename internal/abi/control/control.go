@@ -47,7 +47,7 @@ const (
 
 	Realistic    Action = "realistic"     // turns on the realistic network, which the next four actions need
 	BlackHole    Action = "black hole"    // drops a node's packets on its connections with Nodes, or with all
-	Vanish       Action = "vanish"        // PowerOff, and the node gets another address
+	Vanish       Action = "vanish"        // like PowerOff, and the node gets another address
 	SetAddresses Action = "set addresses" // the name in Node resolves to the addresses of Nodes
 	SetLookups   Action = "set lookups"   // makes a node's name lookups take the time By
 	FailLookups  Action = "fail lookups"  // makes a node's name lookups fail after the time By
@@ -56,7 +56,7 @@ const (
 	RestartOnExit Action = "restart on exit" // restarts a node's program when it exits with one of Codes
 
 	Disturb   Action = "disturb"    // injects Faults into the cluster, or only into Nodes
-	Calm      Action = "calm"       // ends Disturb; with By, shutdowns must end within that time
+	Calm      Action = "calm"       // ends Disturb; if By is set, shutdowns must end within that time
 	Disks     Action = "disks"      // sets Disk.Strict and Disk.Sector for nodes that start later
 	BreakDisk Action = "break disk" // injects the faults in Disk into a node's disk
 	CutPower  Action = "cut power"  // cuts a node's power at disk operation number Disk.Operation from now
@@ -65,7 +65,8 @@ const (
 	ReadFile   Action = "read file"  // reads the file Disk.Name of a node
 	WriteFile  Action = "write file" // writes Disk.Data to the file Disk.Name of a node
 
-	// DisturbWorkload is Disturb for a ready-made workload. Cuts, slow links and pauses then also hit single replies.
+	// DisturbWorkload is Disturb for a ready-made workload of package sim/cluster. Partitions, slow links and pauses
+	// then also hit single replies.
 	DisturbWorkload Action = "disturb workload"
 	// DisturbStart lets the run decide whether DisturbWorkload takes effect now, before the first request of the
 	// workload. Reply.Absent is set if the run has decided against that.
@@ -118,12 +119,12 @@ type Request struct {
 	Faults   []string      `json:"faults,omitempty"` // the names of kinds of faults
 	Disk     Disk          `json:"disk,omitzero"`
 	Split    Links         `json:"split,omitzero"`
-	Guest    *Guest        `json:"guest,omitempty"` // the action is about an installed server
-	Shared   *Shared       `json:"shared,omitempty"`
-	Number   int           `json:"number,omitempty"`
+	Guest    *Guest        `json:"guest,omitempty"`  // the action is about an installed server
+	Shared   *Shared       `json:"shared,omitempty"` // a result that all runs of the test share
+	Number   int           `json:"number,omitempty"` // see LimitFaults
 
-	Catalog   *Catalog  `json:"catalog,omitempty"`
-	Judgement Judgement `json:"judgement,omitzero"`
+	Catalog   *Catalog  `json:"catalog,omitempty"`  // see SetCatalog
+	Judgement Judgement `json:"judgement,omitzero"` // see JudgeOrder
 
 	// MayLosePower lets the run cut the power of the node, at the latest when the program ends.
 	MayLosePower bool `json:"doomed,omitempty"`
@@ -150,13 +151,13 @@ type Disk struct {
 	Sector      int           `json:"sector,omitempty"`        // bytes that are written as a whole
 	Failing     int           `json:"failing,omitempty"`       // operations per thousand that fail
 	Full        bool          `json:"full,omitempty"`
-	Slow        time.Duration `json:"slow,omitempty"`
+	Slow        time.Duration `json:"slow,omitempty"`      // added to each read, write and sync
 	FailSync    int           `json:"fail_sync,omitempty"` // the number of the sync that fails, from now on; 0: none
 	Name        string        `json:"name,omitempty"`      // the file to read, write or corrupt
 	Data        []byte        `json:"data,omitempty"`      // the content to write
 	Offset      int64         `json:"offset,omitempty"`    // an offset in the sector to corrupt
-	Operation   int           `json:"operation,omitempty"`
-	After       bool          `json:"after,omitempty"` // the operation takes effect before the power fails
+	Operation   int           `json:"operation,omitempty"` // see CutPower
+	After       bool          `json:"after,omitempty"`     // the operation takes effect before the power fails
 }
 
 // Reply follows when the action has taken effect.
@@ -167,7 +168,7 @@ type Reply struct {
 	Code   int    `json:"code,omitempty"`   // the exit code of the process; -1 if a signal has ended it
 	Off    bool   `json:"off,omitempty"`    // the node's power has failed
 	Strict bool   `json:"strict,omitempty"` // the added node has a strict disk
-	Absent bool   `json:"absent,omitempty"` // there is no such file, or no new state
+	Absent bool   `json:"absent,omitempty"` // no such file, no new state for CrashAgain, or as the Action says
 
 	Delayed time.Duration `json:"delayed,omitempty"` // see DrawLength, EndSlowReplies and EndOrder
 	Streams [][]byte      `json:"streams,omitempty"` // see Calls

@@ -1,10 +1,10 @@
 package control
 
-// The actions that are only about guests: installed servers that are not written in Go. They need Request.Guest, as
-// does Start for a guest.
+// The actions that apply only to guests, which are installed servers that are not written in Go. These actions need
+// Request.Guest, and so does the action Start if it starts a guest.
 const (
 	Snapshot Action = "snapshot" // saves a node whose migration function has run, and ends the run
-	Mute     Action = "mute"     // statements to guests are left out of reports
+	Mute     Action = "mute"     // leaves later SQL statements out of reports, until Unmute
 	Unmute   Action = "unmute"
 )
 

@@ -2,7 +2,9 @@ package control
 
 import "time"
 
-// The actions by which the driver of windtunnel races lets the host order the statements of a service.
+// The actions by which the driver of `windtunnel races`, which sends the requests, lets the host choose the order of a
+// service's database statements. A group is a set of concurrent requests, and an order is one interleaving of their
+// statements.
 const (
 	SetCatalog Action = "set catalog" // sends Request.Catalog, once for each start of the service
 	BeginGroup Action = "begin group" // Reply.Absent means that the cluster ends before the group with Request.Number.
@@ -45,15 +47,15 @@ const (
 	OnWrite  Use = "write"  // applies to writes: a trigger, a default, or the check of a foreign key
 	OnUpdate Use = "update" // applies to updates: the action of a foreign key
 	OnDelete Use = "delete"
-	Refers   Use = "refers" // the check of a foreign key that does not wait for updates of plain columns
+	Refers   Use = "refers" // the check of a foreign key that does not wait for updates of non-key columns
 
 	HasColumns Use = "column"  // The source lists columns of the table.
 	HasKey     Use = "key"     // A foreign key may refer to these columns.
 	IsCoupled  Use = "coupled" // An update may change columns that it does not name.
 )
 
-// Order is what the host has seen of an order that has ended. Reply.Delayed is the longest time for which a statement
-// has waited for other steps.
+// Order is what the host has seen of an order that has ended. In the reply that carries it, Reply.Delayed is the
+// longest time for which the host has held back a statement.
 type Order struct {
 	Slept    time.Duration // for how long replies were held because another request was sleeping
 	Conflict bool          // a database has reported a deadlock, a serialization failure or a constraint error

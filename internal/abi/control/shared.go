@@ -5,11 +5,11 @@ import (
 	"os"
 )
 
-// The actions of SerialEquivalence and RetrySafety.
+// The actions that SerialEquivalence and RetrySafety of package sim/cluster request from the host.
 const (
 	// GetShared asks for a result that all runs of a test share. The first request for a Request.Shared runs the test
 	// once more, without delays and faults, to compute it: see AssignedShared. Reply.Output has the result, and
-	// Reply.Absent means that this run has left none.
+	// Reply.Absent means that the additional run has written no result.
 	GetShared Action = "get shared"
 	// BeginSlowReplies lets the run delay a few replies of databases, so that other requests overtake their clients.
 	BeginSlowReplies Action = "begin slow replies"

@@ -15,7 +15,7 @@ const (
 	ReadSQLite    Action = "read sqlite"
 	SaveSQLite    Action = "save sqlite"    // Reply.Code is the Request.Number for RestoreSQLite.
 	RestoreSQLite Action = "restore sqlite" // puts back what SaveSQLite has kept
-	ShiftSQLite   Action = "shift sqlite"   // lets the next rowids jump ahead
+	ShiftSQLite   Action = "shift sqlite"   // makes the next rowids jump ahead, to reveal which values are IDs
 )
 
 // FindSQLite asks which databases the programs of any node have created or changed. Reply.Streams has their paths.

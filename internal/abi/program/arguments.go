@@ -2,8 +2,9 @@ package program
 
 import "time"
 
-// Choices is the number of argument values of each type. A choice is an index that selects a value. Each repetition of
-// a call adds Choices to the index.
+// Choices is the number of argument values of each type in a program: a generated set of concurrent calls to the
+// methods of a type under test. A choice is an index that selects a value. Each repetition of a call adds Choices to
+// the index.
 const Choices = 4
 
 // The argument values, indexed by choice. An integer grows by Choices with each repetition of its call: 1, 5, 9.
@@ -12,7 +13,7 @@ var (
 	Strings   = [Choices]string{"a", "b", "", "c"} // also for parameters of type any
 	Bytes     = [Choices]string{"", "a", "ab", "abc"}
 	Durations = [Choices]time.Duration{time.Millisecond, 0, time.Second, 10 * time.Millisecond}
-	// CallTimes are the durations of a call of a function that is passed as an argument.
+	// CallTimes are how long a callback takes, if the argument is a function.
 	CallTimes = [Choices]time.Duration{0, 10 * time.Millisecond, 0, time.Second}
 )
 

@@ -14,7 +14,7 @@ type Goroutine struct {
 	State  string // such as "chan send"
 	File   string // the file of its innermost call
 	Line   int
-	// Creator is the function that has started it, and Origin the place of that go statement.
+	// Creator is the function that has started it, and Origin is the file and line of that go statement.
 	Creator, Origin string
 	Stack           string // its part of the dump
 }
@@ -59,7 +59,7 @@ func firstPlace(stack string) (file string, line int) {
 // WaitsForMutex reports whether only an Unlock can let the goroutine continue.
 func (g Goroutine) WaitsForMutex() bool { return strings.Contains(g.State, "Mutex.") }
 
-// MakesCalls reports whether package sim/ops has started the goroutine.
+// MakesCalls reports whether package sim/ops has started the goroutine, to call the methods of the type under test.
 func (g Goroutine) MakesCalls() bool {
 	file, _, _ := strings.Cut(g.Origin, ":")
 	return Internal(g.Creator, file)

@@ -19,7 +19,8 @@ const (
 	WrongResult Kind = "the results are those of no sequential order"
 )
 
-// Finding is a run of a program that no sequential order explains.
+// Finding is a run of a program (a list of calls that ops.Check has generated) that no sequential order of its calls
+// explains.
 type Finding struct {
 	Kind    Kind
 	Test    string // the test or subtest that calls Check

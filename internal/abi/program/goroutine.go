@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Role is what a goroutine does in a program, as reports name it.
+// Role is what a goroutine does in a Program, a generated concurrent test of a type's operations. Reports name
+// goroutines by their roles.
 type Role string
 
 // The roles of goroutines. RoleOf returns the role of a goroutine that makes concurrent calls.
@@ -17,13 +18,14 @@ const (
 
 // RoleOf returns the role of the goroutine with a number, from 0, among those that make concurrent calls.
 func (p Program) RoleOf(number int) Role {
-	if p.Crowd() {
+	if p.Crowd() { // many goroutines make the same call
 		return Caller
 	}
 	return Role(fmt.Sprintf("goroutine %d", number+1))
 }
 
-// RoleIn returns the role of the goroutine that runs a function, or "" if it belongs to no program.
+// RoleIn returns the role of the goroutine that runs a function, given the function's name in a stack. It returns "" if
+// the function belongs to no Program.
 func RoleIn(function string) Role {
 	name, ok := cutPackage(function)
 	name, _, started := strings.Cut(name, ".func")

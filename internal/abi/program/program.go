@@ -180,8 +180,8 @@ func parseCalls(text string) ([]Call, error) {
 
 const digits = "0123456789"
 
-// Key returns a name as an Operation: other characters than letters, digits and underscores are replaced, and it does
-// not begin with a digit.
+// Key converts a name to a valid Call.Operation: characters other than letters, digits and underscores are replaced,
+// and the result does not begin with a digit.
 func Key(name string) string {
 	key := strings.Map(func(r rune) rune {
 		if r == '_' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {

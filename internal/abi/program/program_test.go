@@ -8,7 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-func TestProgramsAreReadAsTheyAreWritten(t *testing.T) {
+// In the text of a program, ";" separates goroutines and "," their calls. "Put.1" selects an argument, "100xPut"
+// repeats a call, and "12@Acquire" makes the call in 12 goroutines.
+func TestParseAndStringRoundTrip(t *testing.T) {
 	for _, text := range []string{
 		"Close", "Put.1,Len;Close", "before:TryPut.1,100xPut;Put.0.2,Len;Close;after:Len", "12@Acquire;after:Len",
 		"before:x;2xx",

@@ -3,7 +3,8 @@ package program
 import "slices"
 
 // Reduce simplifies a program as long as it fails. firstFailing runs the given programs, and returns the first that
-// fails in the same way, or "". No call can be removed from the result, unless firstFailing has given up.
+// fails in the same way, or "". The result has no call that the failure does not need, unless firstFailing has given
+// up.
 func (p Program) Reduce(firstFailing func(programs []string) string) Program {
 	for {
 		var texts []string
@@ -20,6 +21,9 @@ func (p Program) Reduce(firstFailing func(programs []string) string) Program {
 }
 
 // Simpler returns the forms of a program that are one step simpler. Forms that remove more come first.
+//
+// A program makes the calls of Before, then each list of Beside in a goroutine of its own, and then the calls of After.
+// In a crowd, many goroutines all make the same call.
 func (p Program) Simpler() []Program {
 	var all []Program
 	add := func(q Program) {
@@ -65,7 +69,8 @@ func (p Program) Simpler() []Program {
 	return all
 }
 
-// changeLists adds the program with each of its lists replaced by what change makes of it.
+// changeLists calls add with each program that results from replacing one list of calls by a list that change returns
+// for it.
 func (p Program) changeLists(change func([]Call) [][]Call, add func(Program)) {
 	for _, calls := range change(p.After) {
 		q := p

@@ -10,10 +10,11 @@ const Relocated = "windtunnel/"
 // GeneratedPrefix begins the names of the tests that --types generates.
 const GeneratedPrefix = "TestTypes_"
 
-// Internal reports whether a stack frame belongs to the harness that runs programs, and not to the code under test.
+// Internal reports whether a stack frame belongs to the harness of sim/ops, which runs generated programs of concurrent
+// calls, and not to the code under test.
 func Internal(function, file string) bool {
 	_, own := cutPackage(function)
-	return own && !strings.HasSuffix(file, "_test.go") // the tests of sim/ops have types of their own
+	return own && !strings.HasSuffix(file, "_test.go") // in its own tests, sim/ops also has the code under test
 }
 
 // cutPackage returns the name of a function of sim/ops or of this package without the import path.
@@ -30,8 +31,8 @@ func cutPackage(function string) (name string, ok bool) {
 	return function, false
 }
 
-// WithoutInternals returns the output of a process with shorter stacks: without the functions that make the calls of
-// programs. It knows the stack formats of the runtime and of the race detector.
+// WithoutInternals returns the output of a process without the stack frames of the harness (see Internal). It knows the
+// stack formats of the runtime and of the race detector.
 func WithoutInternals(output string) string {
 	var b strings.Builder
 	reflected := "" // frames of package reflect, dropped if an internal function has called them

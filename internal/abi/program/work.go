@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// Work says which programs a test process runs. The parent process passes it in the environment.
+// Work says which programs a test process runs. A program is a set of concurrent calls that ops.Check makes on the type
+// under test. The parent process passes the Work in the environment.
 type Work struct {
 	Test string `json:",omitempty"` // the name of the test that runs the programs; empty for all
 
@@ -19,8 +20,8 @@ type Work struct {
 	// then name a program.
 	Seeded bool `json:",omitempty"`
 
-	// RealTime reports that the type uses goroutines, channels or timers from before the test. They cannot take part in
-	// virtual time.
+	// RealTime reports that the type under test uses goroutines, channels or timers that were created before the test.
+	// They cannot take part in virtual time.
 	RealTime bool `json:",omitempty"`
 
 	// Programs are run once each. If there are none, programs are generated from Seed, starting at number First.
@@ -40,7 +41,7 @@ type Work struct {
 	For   time.Duration `json:",omitempty"`
 	Only  Kind          `json:",omitempty"` // findings of other kinds are ignored
 
-	// Specify asks for the Specification of the first of Programs instead of concurrent runs.
+	// Specify asks for the Specification of Programs[0] instead of concurrent runs.
 	Specify bool `json:",omitempty"`
 }
 
@@ -68,7 +69,7 @@ func (w Work) IsRareControl() bool { return w.Seeded && w.Only == WrongResult }
 // Limits on the scheduler steps of a process that runs a generated test.
 const (
 	SurveySteps     = 4_000   // after this many steps, no further program is generated
-	GeneratedBudget = 300_000 // after this many, no run begins; judging the last run may take as many more
+	GeneratedBudget = 300_000 // after this many steps, no run begins; judging the last run may take as many again
 )
 
 const workVariable = "WINDTUNNEL_OPS"
@@ -175,7 +176,7 @@ func repeatCommand(test, program string) string {
 // which would end the quoted shell argument.
 var inPattern = strings.NewReplacer("/", "$/^", "'", `\x27`)
 
-// misuses pairs the failure texts that suggest a misuse of the type with advice.
+// misuses pairs each failure text that suggests a misuse of the type under test with advice.
 var misuses = [][2]string{
 	// Matches both "WaitGroup is reused before" and "WaitGroup misuse: Add called concurrently".
 	{"sync: WaitGroup ", "if nothing may be added while Wait runs, pass ops.End with that method: it is then called " +

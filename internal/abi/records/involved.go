@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// involved is the kind of entry whose text is an Operation, as JSON.
+// involved is the kind of log entry whose text is an Operation, as JSON. Its number only has to differ from the other
+// kinds.
 const involved Kind = Held + 48
 
 // Operation is a request of a workload that is involved in the workload's failure.
@@ -23,7 +24,7 @@ func (op Operation) Send() {
 	involved.Send("", string(text))
 }
 
-// Involved returns the operations that were sent before the first broken invariant, the earliest first.
+// Involved returns the operations that were recorded before the first broken invariant, the earliest first.
 func (l Log) Involved() (all []Operation) {
 	for _, e := range l.Entries {
 		if e.Kind == Broken {

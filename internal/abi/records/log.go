@@ -42,21 +42,24 @@ const (
 	// Held says that the cluster check with this name has passed; the text is the name of its method. The patched
 	// packages do not know this kind, so its number is far from the numbers of their kinds.
 	Held Kind = 1 << 16
-	// Mark ends a period of a journey. Its name is the journey's name, and its text is a journey.Mark.
+	// Mark ends a period of a journey, such as the start of the service or one step. Its name is the journey's name,
+	// and its text is a journey.Mark.
 	Mark Kind = Held + 1
 	// Throttled says that a service has let in at most one of the concurrent requests, so that nothing was checked.
 	Throttled Kind = Held + 16
 	// Verdict has a journey.Verdict as its text, and the name of the invariant that it breaks.
 	Verdict Kind = Held + 17
-	// Resumed says that the database of a journey continues after a pause, during which two requests have waited.
+	// Resumed ends a pause of a journey's database. Two requests are sent during the pause, to find out whether the
+	// service handles them concurrently. The name is the ID of their step.
 	Resumed Kind = Held + 18
 	// Uncompared has the name of a stand-in (a mock of an external service) whose calls could not all be read.
 	Uncompared Kind = Held + 19
-	// Compared has the name of a stand-in that has had a call with an effect.
+	// Compared has the name of a stand-in that has had a call with an effect, so that there were calls to compare.
 	Compared Kind = Held + 32
 	// Counted has as its name an outcome of a group of requests. The search counts the runs with that outcome.
 	Counted Kind = Held + 33
-	// Unreusable says that a cluster ends because its data cannot be restored, or a serial run is not available.
+	// Unreusable says that a run of a journey is discarded, because the data of its cluster cannot be restored for the
+	// next order, or because a serial run to compare with is not available.
 	Unreusable Kind = Held + 34
 	// Request has as its name the number, from 1, of the request of a group that its goroutine sends.
 	Request Kind = Held + 20
@@ -83,10 +86,11 @@ const (
 	Unconfirmed Kind = Held + 61
 )
 
-// Protocol has the number of the library's protocol as its name; see package handshake.
+// Protocol has as its name the version of the protocol between the command and the windtunnel packages that the test
+// imports; see package handshake.
 const Protocol Kind = 1 << 17
 
-// Entry is one fact.
+// Entry is one event that a process has recorded.
 type Entry struct {
 	Kind       Kind
 	At         time.Duration // At is the virtual time since the run began.
@@ -107,10 +111,10 @@ type Log struct {
 	Entries []Entry
 	// Dump is what the runtime has printed when the process crashed: the cause, and the stacks of all goroutines.
 	Dump       string
-	Deadlocked bool    // the process crashed because no goroutine could run
-	Race       []Frame // Race has the frames of the race detector's reports, each stack from the outside in.
-	Completed  int     // the number of tests without subtests that have run to their end, unskipped.
-	Uses       shm.Uses
+	Deadlocked bool     // the process crashed because no goroutine could run
+	Race       []Frame  // Race has the frames of the race detector's reports, each stack from the outside in.
+	Completed  int      // the number of tests without subtests that have run to their end, unskipped.
+	Uses       shm.Uses // the facilities that the process has used
 
 	// Node is set by the host of a cluster, in the log of the test, if the end of a node has failed the run.
 	Node *Node

@@ -14,12 +14,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// counters is the beginning of shm.Records.
+// counters has the layout of the fields at the beginning of shm.Records.
 type counters struct{ EntriesLen, DumpLen, RaceLen, Deadlocked, Completed, Uses uint64 }
 
 var errDamaged = errors.New("they are damaged")
 
-// Read reads the shm.Records at an offset of the memory that a process has shared with this one.
+// Read reads what a test process has reported about its run: the shm.Records at an offset of the memory that it has
+// shared with this process.
 func Read(memory io.ReaderAt, offset int64) (Log, error) {
 	var (
 		shared *shm.Records

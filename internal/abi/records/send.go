@@ -28,7 +28,7 @@ func (k Kind) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// Exempt says whether the calling goroutine, and those that it starts, are exempt from delays.
+// Exempt sets whether the calling goroutine, and the goroutines that it starts, are exempt from delays.
 func Exempt(exempt bool) {
 	if patched != nil {
 		patched.SeededExempt(exempt)

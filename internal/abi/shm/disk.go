@@ -9,10 +9,12 @@ const DiskMagic = 0x77696e6474756e66
 // ProgramFolder is the folder in which a program on a simulated disk finds its own binary.
 const ProgramFolder = "/opt/bin"
 
-// MaxRecordBytes is the room for records. When it is used up, the process waits until the host has read them.
+// MaxRecordBytes is the room for records, each of which describes one change of the disk (see Record). When it is used
+// up, the process waits until the host has read them.
 const MaxRecordBytes = 8 << 20
 
-// Disk is the memory of a node's disk. It outlives the node's processes.
+// Disk is the shared memory through which a node's processes and the host simulate the node's disk. It outlives these
+// processes.
 type Disk struct {
 	DiskSettings
 	DiskStatus
@@ -38,20 +40,20 @@ type DiskFailures struct {
 // DiskSettings is what the host writes, at any time.
 type DiskSettings struct {
 	Magic    uint64
-	Request  uint64 // the descriptor through which the process asks the host to read the records
-	Answer   uint64 // the descriptor through which the host says that it has read them
-	Device   uint64 // the device that has Root; files on other devices are not on the disk
-	Describe uint64 // 1: records have the lines of the program that made them
-	CutAt    uint64 // the number of the operation at which the power fails; 0: none
-	CutAfter uint64 // 1: the power fails after the operation has had its effect; 0: before
-	CutSync  uint64 // the number of the sync before which the power fails; 0: none
-	FailSync uint64 // the number of the sync that fails; 0: none
-	CutLater uint64 // the power fails this many operations after the failed sync; 0: never
-	Failing  uint64 // how many of a thousand reads, writes and syncs fail
-	Full     uint64 // 1: no file can grow
-	Slow     uint64 // ns that each read, write and sync takes
-	SyncTime uint64 // ns that a sync takes in addition
-	RootLen  uint64
+	Request  uint64     // the descriptor through which the process asks the host to read the records
+	Answer   uint64     // the descriptor through which the host says that it has read them
+	Device   uint64     // the device that has Root; files on other devices are not on the disk
+	Describe uint64     // 1: each record has the call stack that has caused it
+	CutAt    uint64     // the number of the operation at which the power fails; 0: none
+	CutAfter uint64     // 1: the power fails after the operation has had its effect; 0: before
+	CutSync  uint64     // the number of the sync before which the power fails; 0: none
+	FailSync uint64     // the number of the sync that fails; 0: none
+	CutLater uint64     // the power fails this many operations after the failed sync; 0: never
+	Failing  uint64     // how many of a thousand reads, writes and syncs fail
+	Full     uint64     // 1: no file can grow
+	Slow     uint64     // ns that each read, write and sync takes
+	SyncTime uint64     // ns that a sync takes in addition
+	RootLen  uint64     // the length of Root in bytes
 	Root     [1024]byte // the folder that the program sees as its root
 }
 
@@ -63,13 +65,13 @@ type DiskStatus struct {
 	Slowed     uint64 // operations that Slow has affected
 	Failed     uint64 // operations that Failing or FailSync has made fail
 	Denied     uint64 // operations that Full has made fail
-	Pid        uint64 // the number that the kernel has for the latest process
+	Pid        uint64 // the kernel's process ID of the node's latest process
 	Used       uint64 // bytes of records
 	Watched    uint64 // 1: the process uses inotify, so the files that it changes have real times
-	Place      Point  // the latest operation, if Describe is set, or the operation at which the power failed
+	Place      Point  // the stack of the latest operation if Describe is set, or of the one at which the power failed
 }
 
-// Record is the head of one change of a disk. Two names, a stack and data follow it.
+// Record is the header of one change of a disk. Two file names, a call stack and data follow it.
 type Record struct {
 	Size   uint64 // bytes, with all that follows; a multiple of 8
 	Kind   uint64

@@ -4,7 +4,7 @@ package shm
 const (
 	MaxNameRecords = 1024
 	MaxAddresses   = 16 // per name, not counting the addresses of Resolver.Dead
-	MaxDead        = 4
+	MaxDead        = 4  // the largest Resolver.Dead
 )
 
 // DeadAddresses is the first of 256 addresses at which nothing responds. AddressOf returns none of them.
@@ -23,10 +23,10 @@ type NameRecord struct {
 	Address uint64
 }
 
-// Names is the name service as one node sees it. A name without records has the address of AddressOf.
+// Names is the name service as one node sees it. A name without records resolves to AddressOf(name).
 type Names struct {
 	Resolver
-	Lookups uint64 // from the node: the number of lookups that it has made
+	Lookups uint64 // written by the node: the number of lookups that it has made
 	Count   int
 	Records [MaxNameRecords]NameRecord
 }

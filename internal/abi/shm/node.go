@@ -1,6 +1,6 @@
 package shm
 
-// NodeVariable is the environment variable that has the descriptor of a Node.
+// NodeVariable is the environment variable that has the file descriptor of the shared memory with a Node.
 const NodeVariable = "WINDTUNNEL_NODE"
 
 // The limits of a node.
@@ -9,7 +9,8 @@ const (
 	MaxFrameBytes = 128 << 20 // in one direction and one window
 )
 
-// Node is the memory of a node's process. Only one side runs at a time. The host writes, unless a field says otherwise.
+// Node is the memory that a node's process shares with the host. Only one of the two runs at a time. The host writes
+// the fields, unless a field's comment says otherwise.
 type Node struct {
 	Link     uint64 // the descriptor of a pipe from the host; Link+1 is a pipe to the host
 	Program  uint64 // 1: an ordinary program; 0: a test binary, whose schedule begins with a test
@@ -26,17 +27,17 @@ type Node struct {
 	Debugger uint64 // the process waits at its start for a debugger that descends from this process id; 0: no wait
 	NameLen  uint64
 	Name     [MaxName + 1]byte // the host name
-	Local    Local
+	Local    Local             // for a test whose localhost ports lead to other nodes
 	Inbox    [MaxFrameBytes]byte
 	Outbox   [MaxFrameBytes]byte
 
-	Realistic bool // whether the host retransmits a FrameDial until the node sends a FrameReset
-	Names     Names
-	Places    Places
-	Polling   Point // from the node: the stack of a goroutine that has long kept the node busy; empty if there is none
+	Realistic bool   // whether the host retransmits a FrameDial until the node sends a FrameReset
+	Names     Names  // the name service as the node sees it
+	Places    Places // where in its code the node's goroutines pass, and where one is held
+	Polling   Point  // from the node: the stack of a goroutine that has long kept the node busy; empty if there is none
 }
 
-// Frame is the head of a message between nodes. Size bytes of data follow it, padded to a multiple of 8.
+// Frame is the header of a message between nodes. Size bytes of data follow it, padded to a multiple of 8.
 type Frame struct {
 	Kind uint64
 	At   uint64 // virtual time at which it was sent, or arrives
@@ -56,7 +57,7 @@ const (
 	FrameAccepted            // the reply to a FrameDial that is accepted
 	FrameRefused             // the reply to a FrameDial that is refused
 	FrameData
-	FrameTaken // the program has read Port bytes: as many more may be sent
+	FrameTaken // flow control: the program has read Port bytes, so that many more may be sent
 	FrameEnd   // no more data follows
 	FrameReset
 	FrameDatagram    // Conn is Connected or 0
@@ -65,7 +66,7 @@ const (
 
 	// These are for the host, and reach no node.
 	FrameTimeouts // its data are the Timeouts of the sender's socket
-	FrameUnread   // Port is 1 if the sender's socket has data that its program has not read, and 0 if no longer
+	FrameUnread   // Port is 1 if the sender's socket has data that its program has not read, and 0 once it has none
 	// FrameCallers precedes each FrameData of a client whose FrameAccepted had Port set to 1. It has a line for each
 	// function on the writer's stack, innermost first: the line number, a space and the file.
 	FrameCallers

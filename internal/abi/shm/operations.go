@@ -2,17 +2,17 @@ package shm
 
 // The limits of the log of operations.
 const (
-	MaxOperations = 1 << 17 // The size of each of the two rings.
-	MaxStacks     = 8 << 20 // bytes
-	MaxObjects    = 4       // Later cases of a select statement are not recorded.
+	MaxOperations = 1 << 17 // The size of each of the ring buffers Early and Late.
+	MaxStacks     = 8 << 20 // The size of Operations.Stacks, in bytes.
+	MaxObjects    = 4       // The objects of one operation. Later cases of a select statement are not recorded.
 )
 
-// Operations is the log from which a report tells what the goroutines of a run did. A long run keeps the entries around
-// its first delay, and the last ones.
+// Operations is the log from which a report tells what the goroutines of a run did. A long run keeps only the entries
+// around its first delay, and its last entries.
 type Operations struct {
 	OperationCounts
-	// Early is a ring buffer that gets the entries until half its size after the first delay. Late is a ring buffer for
-	// all later entries.
+	// Early and Late are ring buffers. Early gets the entries until MaxOperations/2 entries have followed the first
+	// delay. Late gets all later entries.
 	Early, Late [MaxOperations]Operation
 	// Stacks has each distinct stack once, in the format of Point.Text and followed by a zero byte.
 	Stacks [MaxStacks]byte
@@ -27,13 +27,13 @@ type OperationCounts struct {
 
 // Operation is an entry of the log.
 type Operation struct {
-	Goroutine, Point uint32
+	Goroutine, Point uint32 // The numbers of the goroutine, and of its scheduling point.
 	Stack            uint32 // One more than the stack's offset in Operations.Stacks, or 0 for no stack.
 	Waker            uint32 // For IsWoken, the goroutine that is the cause, or 0 for a timer.
 	Action           Action
-	Access           Access
-	Closed           bool // The operation is on a single channel, which is closed.
-	Panicking        bool // The goroutine runs the deferred calls of a panic.
+	Access           Access // What the operation does with its objects.
+	Closed           bool   // The operation is on a single channel, which is closed.
+	Panicking        bool   // The goroutine runs the deferred calls of a panic.
 	// Case is what a select statement has chosen: n for its n-th send, -n for its n-th receive, and 0 for its default.
 	Case    int32
 	At      uint64             // ns of virtual time
@@ -43,7 +43,7 @@ type Operation struct {
 // Action says what a goroutine does in an Operation.
 type Action uint8
 
-// The actions. Only the first three have a stack.
+// The actions. Only the first three have a stack. A point is an operation at which a goroutine can be delayed.
 const (
 	Performs  Action = iota // executes the operation of a point
 	IsDelayed               // is delayed at a point, which it performs later
@@ -51,7 +51,8 @@ const (
 	IsWoken                 // is started, or its wait ends
 	Runs                    // is picked to run
 	Selects                 // has chosen a case of a select statement
-	// NamesPaths precedes the point of an operation on a file. Its Stack is the text of the operation and its paths,
-	// separated by tabs. Its Objects are each path, followed by the path's folder if the operation changes that.
+	// NamesPaths is an extra entry before an operation on a file. Its Stack refers to a text with the operation and its
+	// paths, separated by tabs. Its Objects come in pairs: a path, then the path's folder if the operation changes that
+	// folder.
 	NamesPaths
 )

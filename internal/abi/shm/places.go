@@ -8,8 +8,9 @@ const (
 	MinHoldTime  = 20e6 // ns; a held goroutine checks this often whether it may continue
 )
 
-// Places counts how often the goroutines of a node pass each place, and says where one of them is held. A place is a
-// point with the two innermost lines of its stack outside of the standard library.
+// Places counts how often the goroutines of a node pass each place, and says where one of them is held (stopped, so
+// that a fault can begin meanwhile). A place is a scheduling point, identified by the two innermost lines of its stack
+// outside of the standard library. The node and the host share this memory.
 type Places struct {
 	Counts    bool   // whether the node counts passes and holds goroutines
 	NotBefore uint64 // No hold begins before this time. The node sets it to the maximum when a hold begins.
@@ -28,7 +29,7 @@ type Hold struct {
 	Passes uint64  // The node counts this down, and holds the goroutine that makes it 0.
 }
 
-// A Place is written by the node. The host may reset Passes.
+// A Place counts how often goroutines have passed one place. The node writes it, and the host may reset Passes.
 type Place struct {
 	Lines  [2]PlaceLine // the innermost first; the second has the number 0 if there is none
 	Passes uint64

@@ -7,8 +7,8 @@ const (
 	MaxRace    = 32 << 10
 )
 
-// Records is what a process reports about its tests and about its end. The verdict of a run follows from it, and never
-// from what the process prints.
+// Records is the shared memory in which a test process reports about its tests and about its end. The verdict of a run
+// follows from it, and never from what the process prints.
 type Records struct {
 	EntriesLen, DumpLen, RaceLen uint64
 
@@ -40,10 +40,11 @@ const (
 	UsesUnlistedFiles                    // it may have changed files in its copy of the repository that no entry names
 )
 
-// Has reports whether the set has one of the members.
+// Has reports whether the set has at least one of the given members.
 func (u Uses) Has(members Uses) bool { return u&members != 0 }
 
-// Entry begins an entry of Records. Its stack has a line for each frame: the function, a tab, and FILE:LINE.
+// Entry is the header of an event in Records.Entries. The stack that follows it has a line for each frame: the
+// function, a tab, and FILE:LINE.
 type Entry struct {
 	Kind                       uint64
 	At                         uint64 // ns of virtual time since the run began

@@ -46,15 +46,16 @@ const (
 // RunMagic is "windtun" and the version of Run.
 const RunMagic = 0x77696e6474756e0e
 
-// Run is the memory of one process. The host can read the results even if the process crashes.
+// Run is the memory that one test process shares with the host. The host can read the results even if the process
+// crashes.
 type Run struct {
 	Schedule
 	Results
 	Notes       [MaxNotes]byte   // lines such as "refused tcp 192.0.2.1:80"
 	GivenDelays [MaxDelays]Delay // sorted by goroutine and point
-	TakenDelays [MaxDelays]Point
-	FirstEvents [MaxEvents]Point
-	Module      [MaxModule]byte // the folder of the module under test, with a slash at its end
+	TakenDelays [MaxDelays]Point // the delays that took place
+	FirstEvents [MaxEvents]Point // the first points, if FlagDescribe is set
+	Module      [MaxModule]byte  // the folder of the module under test, with a slash at its end
 	FirstVisits [MaxVisits]Visit
 	Covered     [MaxBlocks]byte // 1: the block of this number has run
 
@@ -88,7 +89,7 @@ type Schedule struct {
 	Refused uint64
 
 	ClockShift int64              // ns that are added to the wall clock
-	Splits     [SplitGroups]uint8 // see overlay.Run.Splits
+	Splits     [SplitGroups]uint8 // how TCP writes arrive in parts; see overlay.Run.Splits
 	Targets    [MaxTargets]Target
 }
 
@@ -165,7 +166,7 @@ const (
 	MinStall     = 2     // the shortest stall: the goroutine also waits while timers fire, for up to MinStallTime
 	Stalls       = 7     // the number of stalls; each is twice as long as the one before
 	MinStallTime = 78125 // ns; the longest stall is 5 ms
-	LongStalls   = 8     // further stalls that no seed draws, of up to 1.28 s
+	LongStalls   = 8     // further kinds of stalls, of up to 1.28 s, which no seed draws
 
 	// Deadline lasts until the next timer fires that concerns the goroutine.
 	Deadline = MinStall + Stalls + LongStalls
@@ -176,7 +177,7 @@ type Point struct {
 	Delay
 	At      uint64 // ns of virtual time
 	Length  uint64 // for a delay of the kind Deadline, the ns until its timer is due
-	Holds   uint64 // see overlay.Taken.Holds
+	Holds   uint64 // 1: the delay is in Unlock, and has made a TryLock fail
 	TextLen uint64
 	Text    [MaxText]byte // the goroutine's function, then a line for each frame of its stack
 }

@@ -15,8 +15,8 @@ const NeighborSeparator = "+"
 // AllTests is the value of -test.run until Server.Selection replaces it.
 const AllTests = ""
 
-// Server is the shared memory of a run server, which lets many runs share one start. The start is all that a process
-// does before its first test.
+// Server is the shared memory of a run server, which lets many runs share one start. In this file, the start means all
+// that a process does before its first test, such as package initialization.
 type Server struct {
 	Enabled uint64 // 1: the process stops where its first test begins, and serves runs from there
 	// Marker is written to the standard output when the server is ready, and after each run.
@@ -40,7 +40,7 @@ type Start struct {
 	Memory   uint64   // bytes of the heap
 	Clock    uint64   // how the start has used the wall clock: ClockRead and ClockOfFiles
 	Obstacle Obstacle // the first obstacle, during the start or later in the run
-	Own      Obstacle // the value of Obstacle at the end of the start
+	Own      Obstacle // the value of Obstacle at the end of the start: an obstacle that the start itself has caused
 }
 
 // The bits of Start.Clock.
@@ -58,9 +58,9 @@ const (
 	ObstacleSystem           // the processor or the kernel lacks something
 	ObstacleEffect           // the start changes something outside of its memory
 	ObstacleFile             // the start leaves a descriptor open
-	ObstacleSplit            // the start has a write that Schedule.Splits applies to
+	ObstacleSplit            // the start has a TCP write that Schedule.Splits delivers in parts
 	ObstacleThread           // the program needs a second thread
 	ObstacleProcess          // the program starts a process
 	ObstacleC                // the program calls C code
-	ObstacleRank             // the schedule gives a rank to a goroutine of the start; other runs can be served
+	ObstacleRank             // the schedule gives a priority to a goroutine of the start; other runs can be served
 )

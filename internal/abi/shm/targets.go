@@ -9,9 +9,9 @@ type Target struct {
 	Spans [2]Span // A point matches if its stack has a line in each span.
 	Seed  uint64
 	Every uint64 // one in Every such points has a delay; 0: the target is not used
-	Most  uint64 // the target draws at most this many delays
-	Kind  uint64
-	Ranks uint64 // 1: Kind is the rank of the goroutines that are started at the matching points
+	Most  uint64 // the target injects at most this many delays
+	Kind  uint64 // the kind of the delays, as in Delay.Kind
+	Ranks uint64 // if 1, Kind is instead the scheduling rank of goroutines that start at the matching points
 }
 
 // A Span is a range of lines. The zero value matches every stack.
@@ -20,12 +20,12 @@ type Span struct {
 	First, Last uint64
 }
 
-// Has reports whether a span has a line of the file with a hash.
+// Has reports whether the span contains a line of a file. file is a result of HashFile.
 func (s Span) Has(file, line uint64) bool {
 	return s.File == 0 || s.File == file && s.First <= line && line <= s.Last
 }
 
-// HashFile returns the hash of a file's name, as stacks have it. It is not 0.
+// HashFile returns the hash of a file's name, as it appears in stack traces. The hash is never 0.
 func HashFile(name string) uint64 {
 	hash := uint64(0)
 	for i := range len(name) {

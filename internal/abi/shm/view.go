@@ -14,7 +14,7 @@ const (
 	MaxPath  = 8 << 10
 )
 
-// A Zone says what it means to change a path.
+// A Zone classifies a path by whose it is, and so by whether a run may change it.
 type Zone byte
 
 // The zones of paths. A path that no zone contains has ZoneClosed.
@@ -35,7 +35,7 @@ type Zones string
 // ZoneEnd ends an entry of Zones. It is not zero, because Zones may be the value of an environment variable.
 const ZoneEnd = '\x1f'
 
-// Cut returns the first entry of a list that is not empty, and the other entries.
+// Cut returns the first entry of z, and the other entries. z must not be empty.
 func (z Zones) Cut() (zone Zone, folder string, rest Zones) {
 	end := 1
 	for z[end] != ZoneEnd {
@@ -78,7 +78,7 @@ func (z Zones) Of(path string) Zone {
 // IsOpen reports whether a run may change the paths of the zone.
 func (z Zone) IsOpen() bool { return z == ZoneTemporary || z == ZoneShared || z == ZoneCopy }
 
-// IsBelow reports whether a clean path is a folder, or lies below it.
+// IsBelow reports whether a clean path equals folder, or lies below it.
 func IsBelow(path, folder string) bool {
 	n := len(folder)
 	return n > 0 && len(path) >= n && path[:n] == folder && (len(path) == n || path[n] == '/')
@@ -89,8 +89,8 @@ func isAbsolute(path string, separator byte) bool {
 	return path != "" && (path[0] == '/' || path[0] == separator) || separator != '/' && len(path) > 1 && path[1] == ':'
 }
 
-// ResolvePath makes a path absolute and clean within a buffer, with slashes. folder is the working directory in that
-// form, in which the root is empty. A path that does not fit is cut after a name.
+// ResolvePath makes a path absolute and clean, with slashes, and returns it as a slice of buffer. folder is the working
+// directory in the same form, with "" for the root. A path that does not fit is cut after its last element that fits.
 func ResolvePath(buffer *[MaxPath]byte, folder, path string, separator byte) []byte {
 	const long = `\\?\`
 	n := 0

@@ -27,6 +27,7 @@ func TestResolvePathAgreesWithPackagePath(t *testing.T) {
 	require.Equal(t, "/m", string(ResolvePath(&buffer, "/m", strings.Repeat("a", MaxPath), '/')))
 }
 
+// A zone says what a run may do with the paths in a folder; see Zone.
 func TestTheInnermostZoneApplies(t *testing.T) {
 	entry := func(zone Zone, folder string) Zones { return Zones(string(rune(zone)) + folder + string(ZoneEnd)) }
 	zones := entry(ZoneStart, "/t/c/m/p") + entry(ZoneCopy, "/t/c/m") + entry(ZoneAround, "/t/c") +

@@ -1,9 +1,10 @@
 // Package detector controls Go's race detector, so that it sees simulated tasks as the goroutines that they are in
 // production.
 //
-// During a Session, the goroutines of one simulation take turns. Each first calls HideGoroutine, so that the detector
-// does not count the handovers as synchronization. The goroutine whose turn it is calls Enter, and Reveal around the
-// code under test. Hide, Reveal and the methods of an Edge affect only that goroutine, so any code may call them.
+// During a Session, the goroutines of one simulation take turns. The detector ignores the memory accesses and the
+// synchronization of a hidden goroutine. Each goroutine first calls HideGoroutine, so that the handovers do not count
+// as synchronization. The goroutine whose turn it is calls Enter, and calls Reveal before it runs the code under test.
+// Hide, Reveal and the methods of an Edge affect only that goroutine, so any code may call them.
 //
 // Go has no interface for most of this. tsan.go has all that the package knows about the inside of the detector and of
 // package sync. It is built only for the systems and releases of Go on which it is tested; elsewhere Begin fails.

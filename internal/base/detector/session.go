@@ -12,15 +12,15 @@ import (
 	"unsafe"
 )
 
-// Session has exclusive use of the detector. Its reports are not printed and fail no test, unless Forward is called.
-// The whole process runs on one core meanwhile; see emptyPools.
+// Session has exclusive use of Go's race detector. The detector's reports are not printed and fail no test, unless
+// Forward is called. The whole process runs on one core meanwhile; see emptyPools.
 type Session struct {
 	running *thread  // the goroutine between Enter and Leave, or nil
 	log     *os.File // receives the reports
 	offset  int64    // position in log of the first report that is not read yet
 	config  Config
-	before  options
-	cores   int // GOMAXPROCS before the session
+	before  options // the detector's options before the session
+	cores   int     // GOMAXPROCS before the session
 }
 
 // Supported reports whether a session can begin in this build.
@@ -67,7 +67,7 @@ func (s *Session) End() {
 //go:norace
 func setSession(s *Session) { session = s }
 
-// Enter makes the calling goroutine, which is hidden, the running task.
+// Enter makes the calling goroutine the running task. The goroutine must have called HideGoroutine.
 func (s *Session) Enter() {
 	if !s.config.KeepsPools {
 		emptyPools()
@@ -97,7 +97,8 @@ func (*Session) Forward(r Report) {
 	atomic.AddInt32(reportCount, 1)
 }
 
-// HideGoroutine hides the calling goroutine for good, except after Reveal. It returns its number in reports.
+// HideGoroutine has the detector ignore the accesses and the synchronization of the calling goroutine from now on,
+// except between Reveal and Restore. It returns the number that the goroutine has in reports.
 //
 //go:norace
 func HideGoroutine() (goroutine int) {
@@ -125,8 +126,8 @@ func HideInternals() Visibility {
 	return Hide()
 }
 
-// Acquire is Edge.Acquire, unless the task was hidden already. So a check, which runs hidden, may query a synchronizing
-// type without creating a happens-before edge.
+// Acquire is Edge.Acquire, unless the task was already hidden when v was saved. So the check of an invariant, which
+// runs hidden, may query a synchronizing type without creating a happens-before edge.
 func (v Visibility) Acquire(e *Edge) {
 	if !v.isHidden {
 		e.Acquire()
@@ -139,6 +140,7 @@ func IsTask() bool { return runningCaller() != nil }
 // Restore undoes Hide or Reveal.
 func (v Visibility) Restore() { v.swap() }
 
+// swap gives the running task the visibility v, and returns its previous visibility. It has no effect on other callers.
 func (v Visibility) swap() (before Visibility) {
 	if t := runningCaller(); t != nil {
 		return Visibility{t.setHidden(v.isHidden)}
@@ -166,6 +168,7 @@ func (e *Edge) Release() { e.announce(runtime.RaceReleaseMerge) }
 // Acquire orders the running task after the edge.
 func (e *Edge) Acquire() { e.announce(runtime.RaceAcquire) }
 
+// announce applies a release or acquire operation of the detector to the edge, even if the running task is hidden.
 func (e *Edge) announce(operation func(unsafe.Pointer)) {
 	if t := runningCaller(); t != nil {
 		wasHidden := t.setHidden(false)

@@ -54,7 +54,7 @@ type reportFile struct {
 	descriptor int32
 }
 
-// table has the addresses that only assembly can name.
+// table has the addresses of the detector's symbols, which only assembly can refer to.
 type table struct {
 	contextPointer **context
 	reportFile     *reportFile
@@ -77,7 +77,7 @@ const callStackSize = 64 << 10
 
 var callStack [callStackSize]byte //nolint:unused // assembly uses it
 
-// call calls a function of the detector, on callStack. The caller holds the mutex turn.
+// call calls a function of the detector, on callStack. The caller holds the mutex named turn.
 func call(function, a, b, c, d uintptr)
 
 // goroutine returns the caller's runtime.g.
@@ -97,7 +97,8 @@ var layout struct {
 	err  error
 }
 
-// checkLayout finds threadWord, and compares the mirrors with what the runtime says, before anything is written.
+// checkLayout finds threadWord. Before anything writes to the detector's memory, it checks that the structs above match
+// that memory.
 func checkLayout() error {
 	for threadWord = range len(goroutine()) {
 		if !isThread(goroutineWord(threadWord)) {
@@ -160,7 +161,7 @@ func setOptions(o options) (before options) {
 	return before
 }
 
-// The variables of onPrint.
+// The variables of onPrint, the assembly function that the detector calls when it prints a report.
 var (
 	hasReported bool
 	reportCount *int32
@@ -174,7 +175,8 @@ func takeReported() (has bool) {
 	return has
 }
 
-// forgetAccesses resets the detector, as it does by itself when its clocks overflow. That covers only the heap.
+// forgetAccesses resets the detector, as the detector does by itself when its clocks overflow. That reset covers only
+// the heap, so the sections with package variables are reset separately.
 func forgetAccesses() {
 	t := symbols()
 	call(t.reset, 0, 0, 0, 0)

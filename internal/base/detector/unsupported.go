@@ -4,7 +4,7 @@ package detector
 
 import "errors"
 
-// Supported is false.
+// Supported is false: this build cannot control Go's race detector, so this file has only stubs.
 const Supported = false
 
 // Session cannot begin in this build. See session.go for what the names of this file mean.

@@ -14,7 +14,8 @@ const (
 	beforeDetails = ", "
 )
 
-// Link returns the name of the trace lane for the link from one node to another.
+// Link returns the name of the link from one node to another, for use as a lane. A lane says whose events in a trace
+// these are: a node's, a task's or a link's.
 func Link(from, to string) string { return from + arrow + to }
 
 // ParseLink decodes the result of Link. For any other lane, from is that lane.
@@ -81,8 +82,8 @@ const (
 	Begins    Verb = "begins:" // an episode of the nemesis; its subject says when it ends
 	Ends      Verb = "ends:"   // the episode with the same subject
 	Partition Verb = "partition"
-	Heal      Verb = "heal" // ends all partitions; it has no subject
-	Hold      Verb = "hold"
+	Heal      Verb = "heal"    // ends all partitions; it has no subject
+	Hold      Verb = "hold"    // delays the messages of a link until a Release
 	Release   Verb = "release" // ends each Hold with the same subject
 )
 

@@ -9,7 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The literal texts in these tests come from released traces. They must not be adapted to the code.
+// The literal texts in these tests come from traces that released versions have written. Do not change them to fit the
+// code.
 
 func TestLinksAndMessagesRoundTrip(t *testing.T) {
 	require.Equal(t, "a → b", Link("a", "b"))

@@ -1,8 +1,8 @@
 // Package exitcode has the exit codes of all commands, and what each means.
 //
-// Scripts and CI systems decide by them, so a code keeps its number and its meaning in later versions. OK, Failed and
-// Incomplete are verdicts on what was tested. The others say why there is no verdict, or why it was not written.
-// Package outcome decides which one the result of a load test gets.
+// Scripts and CI systems depend on the codes, so a code keeps its number and its meaning in later versions. OK, Failed
+// and Incomplete are verdicts on what was tested. The other codes say why there is no verdict, or why it was not
+// written. Package outcome decides which code the result of a load test gets.
 package exitcode
 
 import (

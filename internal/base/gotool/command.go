@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Command returns a call of the go command that is in PATH, in a folder.
+// Command returns a command that runs the go tool from PATH in a folder.
 func Command(ctx context.Context, folder string, args ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, "go", args...)
 	command.Dir = folder
@@ -26,7 +26,8 @@ func Run(ctx context.Context, folder string, args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// Output runs a command with at least one argument, and returns its standard output. The error has its messages.
+// Output runs a command with at least one argument, and returns its standard output. The error includes what the
+// command has written to standard error.
 func Output(command *exec.Cmd) ([]byte, error) {
 	var messages bytes.Buffer
 	command.Stderr = &messages
@@ -61,7 +62,8 @@ func List[T any](command *exec.Cmd) ([]T, error) {
 // ModuleOf returns the root of the module that a path belongs to, or "".
 func ModuleOf(path string) string { return FolderWith(path, "go.mod") }
 
-// FolderWith returns the nearest folder, from a path upwards, that has an entry; "" if there is none.
+// FolderWith returns the nearest folder, from a path upwards, that contains a file or folder named entry; "" if there
+// is none.
 func FolderWith(path, entry string) string {
 	folder, err := filepath.Abs(path)
 	for below := ""; err == nil && folder != below; below, folder = folder, filepath.Dir(folder) {

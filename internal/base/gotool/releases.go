@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Releases has a toolchain of each release of Go with which windtunnel is tested, the oldest first. Other patch
-// versions of the same releases are accepted.
+// Releases returns a toolchain name for each release of Go with which windtunnel is tested, the oldest first. Other
+// patch versions of the same releases are accepted.
 func Releases() []string { return []string{"go1.26.8", "go1.27.3"} }
 
 // Newest returns the last of the Releases.

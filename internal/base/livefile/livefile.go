@@ -37,7 +37,7 @@ type File[T any] struct {
 	problem string // the latest problem that was logged, or empty
 }
 
-// Read reads a file. The errors of parse must name it.
+// Read reads a file. The errors of parse must name the file.
 func Read[T any](path string, parse func([]byte) (T, error)) (*File[T], error) {
 	f := &File[T]{path: path, parse: parse}
 	text, err := f.read()
@@ -48,7 +48,7 @@ func Read[T any](path string, parse func([]byte) (T, error)) (*File[T], error) {
 	return f, f.apply(text)
 }
 
-// Value returns what the file says.
+// Value returns the last valid content of the file, parsed.
 func (f *File[T]) Value() T { return *f.value.Load() }
 
 func (f *File[T]) read() ([]byte, error) {

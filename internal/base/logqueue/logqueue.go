@@ -20,17 +20,17 @@ const (
 	maxBytes = 4 << 20
 	// itemBytes is about how much memory a write takes besides its text.
 	itemBytes = 64
-	// maxStall is how long Flush waits for an output that takes nothing.
+	// maxStall is how long Flush waits for an output that accepts no data.
 	maxStall = 2 * time.Second
 )
 
-// Queue has the writes to some outputs. The zero value is empty. It is safe for concurrent use.
+// Queue holds the pending writes to one or more outputs. The zero value is empty. It is safe for concurrent use.
 type Queue struct {
 	mu       sync.Mutex
 	items    []*item // items[0] is being written
 	bytes    int
 	progress chan struct{} // closed when items[0] has been written; nil while the queue is empty
-	lossless bool
+	lossless bool          // set by KeepAll
 }
 
 // item is one queued write, or a gap: a count of consecutive writes that were dropped.
@@ -48,7 +48,8 @@ type output struct {
 	missing int   // writes that were dropped or have failed, and have no mark yet; owned by the writing goroutine
 }
 
-// Writer returns a writer to a file that never waits or fails. mark returns the text that stands for dropped writes.
+// Writer returns a writer that queues its writes to file, and never waits or fails. mark returns the text that stands
+// for dropped writes.
 func (q *Queue) Writer(file io.Writer, mark func(dropped int) string) io.Writer {
 	return &output{queue: q, file: file, mark: mark}
 }
@@ -119,14 +120,15 @@ func (it *item) write() {
 	}
 }
 
-// KeepAll lifts the queue's bound, and makes Flush wait for as long as it takes. It is for a program's result.
+// KeepAll lifts the queue's bound, and makes Flush wait for as long as it takes. Call it before writing output that
+// must not be lost, such as the program's result.
 func (q *Queue) KeepAll() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.lossless = true
 }
 
-// Flush waits until the queue is empty, or an output has taken nothing for two seconds.
+// Flush waits until the queue is empty, or an output has accepted no data for two seconds.
 func (q *Queue) Flush() {
 	for {
 		q.mu.Lock()

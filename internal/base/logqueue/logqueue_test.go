@@ -33,6 +33,7 @@ func TestABlockedOutputDropsLogsButNotTheResult(t *testing.T) {
 	})
 }
 
+// disk is a writer that fails while full is set.
 type disk struct {
 	text []byte
 	full bool
@@ -46,6 +47,7 @@ func (d *disk) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// In place of writes that have failed, the output gets a line that says how many are missing (Mark).
 func TestFailedWritesAreMarked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q, d := &Queue{}, &disk{}

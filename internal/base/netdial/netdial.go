@@ -93,6 +93,7 @@ func (d *Dialer) RetryFailed() {
 	d.addresses.RetryFailed()
 }
 
+// errOvertaken is the result of an attempt that was still pending when a later attempt succeeded.
 var errOvertaken = errors.New("no response in time")
 
 // race tries at least one address, in order, and returns the first connection, or nil. The next attempt begins when one

@@ -17,6 +17,7 @@ type fakeConn struct {
 	address string
 }
 
+// connectFake hangs for an address that contains "dead", fails at once for "refused", and otherwise succeeds.
 func connectFake(ctx context.Context, _, address string) (net.Conn, error) {
 	switch {
 	case strings.Contains(address, "dead"):

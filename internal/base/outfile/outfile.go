@@ -66,6 +66,7 @@ func WritePrivate(path string, content []byte) error {
 	return replace(path, 0o600, nil, writing(content))
 }
 
+// writing returns a function for Fill that writes content.
 func writing(content []byte) func(io.Writer) error {
 	return func(w io.Writer) error {
 		_, err := w.Write(content)
@@ -73,7 +74,7 @@ func writing(content []byte) func(io.Writer) error {
 	}
 }
 
-// Fill replaces the content of path by what fill writes, once that has returned.
+// Fill replaces the content of path by what fill writes. The file is replaced after fill has returned.
 func Fill(path string, fill func(io.Writer) error) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -139,7 +140,8 @@ func newDraft(path string, mode fs.FileMode) (*os.File, error) {
 	return os.OpenFile(draft, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
 }
 
-// named adds the file's name to the error of an operation on the file or its draft, once.
+// named returns err with path as its only file name, in place of the name of the temporary file. It returns nil if err
+// is nil.
 func named(path string, err error) error {
 	if err == nil {
 		return nil

@@ -16,15 +16,15 @@ const (
 	maxAddresses = 4096
 )
 
-// Addresses decides in which order the addresses of a name are tried. They have the form "ip:port", and times are
-// those of any monotonic clock. The zero value is ready for use. It is not safe for concurrent use.
+// Addresses decides in which order the addresses of a name are tried. Addresses have the form "ip:port", and times may
+// come from any monotonic clock. The zero value is ready for use. It is not safe for concurrent use.
 type Addresses struct {
 	known map[string]addressState
 	uses  uint64
 }
 
 type addressState struct {
-	lastUse    uint64
+	lastUse    uint64        // the value of Addresses.uses at the last use
 	avoidUntil time.Duration // 0 unless the last attempt at the address has failed
 }
 
@@ -53,12 +53,13 @@ func (a *Addresses) Order(resolved []string, now time.Duration) []string {
 		other := order[i] // Try this fallback second, because the preferred IP version may be broken as a whole.
 		order = slices.Insert(slices.Delete(order, i, i+1), 1, other)
 	}
-	// One dial at a time finds out whether a failed address has recovered.
+	// If the first address has failed before, avoid it again, so that only one dial at a time finds out whether it has
+	// recovered.
 	a.Record(order[0], a.known[order[0]].avoidUntil == 0, now)
 	return order
 }
 
-// Record takes the result of an attempt.
+// Record notes whether an attempt to connect to an address has succeeded.
 func (a *Addresses) Record(address string, connected bool, now time.Duration) {
 	if a.known == nil || len(a.known) >= maxAddresses {
 		a.known = map[string]addressState{}

@@ -8,7 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestSilenceLeadsToAPingAProbeAndTheEnd(t *testing.T) {
+// Liveness.Check is called periodically with a connection's counts of reads and pongs. While the peer is silent, the
+// 3rd check pings, the 10th probes with a new connection (only on the side that has dialled), and the 40th gives up.
+func TestSilenceLeadsToAPingThenAProbeThenGivingUp(t *testing.T) {
 	for dialled, probe := range map[bool]int{true: 10, false: 0} {
 		l := Liveness{Dialled: dialled}
 		for n := range uint64(2) {
@@ -49,6 +51,7 @@ func TestAfterAnOutageOnlyANewPongEndsTheProbes(t *testing.T) {
 	require.Equal(t, Wait, l.Check(Traffic{Reads: 4, Pongs: 2}, true))
 }
 
+// ProbeGrace is how long a connection gets to deliver a pong after a probe has reached the peer.
 func TestABusyPeerGetsALongerGrace(t *testing.T) {
 	require.Equal(t, 250*time.Millisecond, ProbeGrace(KeepAlive, time.Millisecond))
 	require.Equal(t, 3*time.Second, ProbeGrace(KeepAlive, 3*time.Second))
@@ -61,6 +64,7 @@ func TestBackoffDoublesWithinItsBounds(t *testing.T) {
 	}
 }
 
+// Each dial starts with another address of a host, however the resolver orders them. "[x]" is an IPv6 address.
 func TestAddressesTakeTurnsInAnyOrderOfTheResolver(t *testing.T) {
 	var a Addresses
 	require.Equal(t, []string{"a", "[x]", "b", "c"}, a.Order([]string{"a", "b", "c", "[x]"}, 0))
@@ -87,6 +91,7 @@ func TestAFailedAddressIsRetriedByOneDial(t *testing.T) {
 	require.Equal(t, "baba", firsts(avoidFor))
 }
 
+// A new process proves that an earlier process has ended only if it has the same address in the same network stack.
 func TestAHostNameDoesNotProveThatAProcessHasEnded(t *testing.T) {
 	id := func(stack, address string, endpoint uint64) string {
 		return Place{Stack: stack, Address: address, Host: "debian", Node: "m", Endpoint: endpoint}.ID()

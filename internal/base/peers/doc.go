@@ -2,14 +2,14 @@
 //
 // Packages transport and sim carry messages in different ways, but they must agree on what happens when peers
 // reconnect, dial each other at the same time, or share a name. Both ask a [Table], which is pure: it waits for
-// nothing and is guarded by its owner's lock. So the seeds of a simulation test the decisions that a real node
+// nothing and is guarded by its owner's lock. So a simulation tests the same decisions that a real node
 // makes.
 //
 //	peer        a remote endpoint, identified by a random number of its own; a restarted process is a new peer
 //	name        the node name of a peer; several peers may have the same name
 //	connection  dialled by the peer (accepted) or by this endpoint (dialled)
 //	dial        the number of a dial; a later dial of a peer replaces an earlier one, in whatever order they arrive
-//	turn        a connection's number from when it starts to carry messages; messages of a higher turn are later
+//	turn        the number that a connection gets when it starts to carry messages; a higher turn has later messages
 //
 // A message to a name goes to the newest peer with that name, that is, the one whose first connection was the
 // latest. A message to a peer's own address ([Peer.Address]) goes to that peer or nowhere.

@@ -2,8 +2,8 @@ package peers
 
 import "github.com/windtunnel/windtunnel/core"
 
-// Placer is a core.Endpoint whose address may also exist on other machines, so that only its Place tells where it
-// listens.
+// Placer is a core.Endpoint whose address may also exist on other machines. Only its Place, which also identifies the
+// kernel and the network namespace, tells where it listens.
 type Placer interface {
 	// Place returns the ID of the endpoint's Place.
 	Place() string
@@ -15,8 +15,8 @@ type Redialer interface {
 	Redial(to core.Address)
 }
 
-// Notary is a core.Endpoint that signs with its node's certificate. A signed text can pass through nodes that are not
-// trusted with it.
+// Notary is a core.Endpoint that signs with its node's certificate. So a signed text can be relayed by nodes that are
+// not trusted to leave it unchanged.
 type Notary interface {
 	// Sign returns the proof that this node has issued a text, or nil if the node has no certificate.
 	Sign(text []byte) (proof []byte)

@@ -52,11 +52,11 @@ const (
 type Liveness struct {
 	Dialled bool // whether this side has dialled; the other side cannot dial again
 
-	checked    Traffic
-	doubted    int  // checks since the connection was last known to work in both directions
-	ponged     bool // one pong has arrived since the connection became suspect
-	silent     int  // consecutive checks without received data
-	unanswered int  // checks with received data since data was last sent
+	checked    Traffic // what had been received at the previous check
+	doubted    int     // checks since the connection was last known to work in both directions
+	ponged     bool    // one pong has arrived since the connection became suspect
+	silent     int     // consecutive checks without received data
+	unanswered int     // checks with received data since data was last sent
 }
 
 // Traffic counts what a connection has received.

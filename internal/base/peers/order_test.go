@@ -25,11 +25,11 @@ type side struct {
 type half struct {
 	peer     *Peer[*half]
 	other    *half
-	turn     uint64
-	underway []int // sent at the other half, not yet received here
-	fenced   bool
+	turn     uint64 // from TakeTurn: its rank among the connections on which this side has sent
+	underway []int  // sent at the other half, not yet received here
+	fenced   bool   // Messages that still arrive here are dropped.
 	ended    bool
-	peerTurn uint64
+	peerTurn uint64 // the turn of the other half
 }
 
 func (h *half) TakeTurn(turn uint64) {
@@ -43,10 +43,10 @@ func (h *half) TakeTurn(turn uint64) {
 // handshake is a dial whose steps may be delayed. The acceptor may attach at any time after its response.
 type handshake struct {
 	from, to *side
-	number   uint64
-	near     *half // the dialler's half
-	accepted *Greeting[*half]
-	answered bool
+	number   uint64           // the dialler's number for this dial
+	near     *half            // the dialler's half
+	accepted *Greeting[*half] // set once the acceptor has received the hello
+	answered bool             // The dialler has received the response.
 }
 
 type network struct {
@@ -153,6 +153,7 @@ func (s *side) receive(h *half) error {
 	return nil
 }
 
+// run takes random actions on both sides, and fails if a message is received out of order.
 func (n *network) run(t *rapid.T, bothDial bool) {
 	for range rapid.IntRange(1, 200).Draw(t, "steps") {
 		at := rapid.IntRange(0, 1).Draw(t, "side")

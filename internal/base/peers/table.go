@@ -18,13 +18,13 @@ type Connection interface {
 
 // Table holds the peers of one endpoint. It is not safe for concurrent use.
 type Table[C Connection] struct {
-	limit        int
+	limit        int // the number of peers from which on unused peers are removed
 	peers        map[uint64]*Peer[C]
 	byName       map[core.Address][]*Peer[C] // connected peers, the newest last
 	destinations map[core.Address]*Peer[C]   // connected peers by address, and the newest of each name
 	numbered     uint64                      // peers so far
 	dials        uint64                      // dials so far
-	turns        uint64                      // turns so far, of all connections
+	turns        uint64                      // calls of TakeTurn so far, on all connections
 	hasLosses    bool                        // a handshake or connection was lost since removeUnused
 }
 
@@ -36,8 +36,8 @@ type Peer[C Connection] struct {
 	number     uint64 // peers are numbered in the order in which they were added
 	handshakes int    // handshakes in progress
 
-	accepted, dialled C
-	lastDial          [2]uint64 // latest dial that was attached, by direction
+	accepted, dialled C         // the connection that the peer has opened, and the connection that this side has opened
+	lastDial          [2]uint64 // the number of the latest dial whose connection was taken into use, by direction
 	current           C         // carries messages to the peer
 
 	// Inbound orders the peer's messages. The owner of the Table may guard it with another lock.

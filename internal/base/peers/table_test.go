@@ -8,12 +8,13 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// line is a connection that only stores its turn.
+// line is a fake connection. It only stores its turn, which numbers a peer's connections in the order in which they
+// come into use.
 type line struct{ turn uint64 }
 
 func (l *line) TakeTurn(turn uint64) { l.turn = turn }
 
-// accept attaches a connection from a peer; dial is the peer's number for it.
+// accept attaches a connection that a peer has dialled. dial is the number that the peer has given to that dial.
 func accept(t *testing.T, table *Table[*line], id uint64, name string, dial uint64) (*Peer[*line], *line) {
 	t.Helper()
 	g, c := table.Greet(id, name, dial), new(line)
@@ -22,7 +23,7 @@ func accept(t *testing.T, table *Table[*line], id uint64, name string, dial uint
 	return g.Peer, c
 }
 
-func TestALateEarlierConnectionIsRefused(t *testing.T) {
+func TestAnEarlierDialIsRefusedIfALaterDialIsAttached(t *testing.T) {
 	table := New[*line](8)
 	earlier := table.Greet(1, "a", 7)
 	_, newer := accept(t, table, 1, "a", 8)
@@ -31,7 +32,7 @@ func TestALateEarlierConnectionIsRefused(t *testing.T) {
 	require.Same(t, newer, table.Find("a"))
 }
 
-func TestALateEarlierConnectionIsRefusedAfterTheNewerHasEnded(t *testing.T) {
+func TestAnEarlierDialIsRefusedEvenAfterTheLaterDialHasEnded(t *testing.T) {
 	table := New[*line](1)
 	earlier := table.Greet(1, "a", 1)
 	peer, newer := accept(t, table, 1, "a", 2)
@@ -42,6 +43,7 @@ func TestALateEarlierConnectionIsRefusedAfterTheNewerHasEnded(t *testing.T) {
 	require.False(t, ok)
 }
 
+// A connection replaces only an earlier connection that the same side has dialled.
 func TestALaterDialReplacesTheEarlierOneOfItsSide(t *testing.T) {
 	table := New[*line](8)
 	peer, first := accept(t, table, 1, "a", 1)
@@ -103,7 +105,7 @@ func TestPeersAreRememberedWithinABound(t *testing.T) {
 	require.Len(t, table.byName, 1)
 }
 
-// Names are chosen by peers: one of them must not get the messages for another.
+// Peers choose their own names. A peer whose name equals the address of another peer must not get that peer's messages.
 func TestTheNameOfAPeerDoesNotReplaceTheAddressOfAnother(t *testing.T) {
 	table := New[*line](8)
 	peer, own := accept(t, table, 0x1f, "manager", 1)

@@ -10,12 +10,13 @@ import (
 )
 
 // A service may escape any subset of a secret's characters, in several notations, so the escaped forms cannot be
-// listed. A search decodes the text instead.
+// listed. The search for secrets therefore decodes the text, and looks for the plain secret.
 
 // maxEscapings is how many layers of escaping are decoded: a URL in JSON in a page has three.
 const maxEscapings = 3
 
-// inLayers returns what search finds in a text and in its decoded forms, with the positions that it has in the text.
+// inLayers calls search on a text and on each of its decoded forms. It returns all matches, with their positions in the
+// original text.
 func inLayers(text string, search func(layer string) []Field) []Field {
 	found := search(text)
 	if !strings.ContainsAny(text, `\%+&`) {
@@ -52,8 +53,8 @@ func inLayers(text string, search func(layer string) []Field) []Field {
 // escaping is a notation for characters.
 type escaping struct {
 	mark string // a text without mark has no escape that is specific to this notation
-	// first has the bytes with which an escape begins. unescape gets a text that begins with one of them, and returns
-	// the characters and the length of the escape; 0 if there is none.
+	// first has the bytes with which an escape can begin. unescape gets a text that begins with one of these bytes, and
+	// returns the decoded characters and the length of the escape; 0 if there is no escape.
 	first    string
 	unescape func(text string) (plain string, length int)
 }
@@ -113,7 +114,7 @@ func unescapeBackslash(text string) (plain string, length int) {
 	return text[1:2], 2
 }
 
-// unescapeByte decodes "+", or two hexadecimal digits after a character.
+// unescapeByte decodes "+", or the two hexadecimal digits after a prefix character such as "%" or "x".
 func unescapeByte(text string) (plain string, length int) {
 	if text[0] == '+' {
 		return " ", 1

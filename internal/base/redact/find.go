@@ -29,6 +29,8 @@ func credentials(text string, hasRemarks bool) []Field {
 // standIn matches the placeholders that a message or a file may already have in place of a secret.
 var standIn = regexp.MustCompile(`^(\$\{[\w.|-]+\}|PASSWORD|\*\*\*)$`)
 
+// isCredential reports whether a field holds a credential. at is the syntax in which the field was found: /name/value
+// (asSegment), name=value (asParameter), or "name: value" (inProse), for example.
 func (f Field) isCredential(at place, hasRemarks bool) bool {
 	switch {
 	case at == asSegment:
@@ -43,7 +45,7 @@ func (f Field) isCredential(at place, hasRemarks bool) bool {
 	return hasSecretName(f.Name, f.Value)
 }
 
-// disjoint sorts fields, and keeps the first and longest of those that overlap.
+// disjoint sorts fields by position. Where fields overlap, it keeps the field that starts first, and then the longest.
 func disjoint(all []Field) (kept []Field) {
 	slices.SortStableFunc(all, func(a, b Field) int { return cmp.Or(a.Start-b.Start, b.End-a.End) })
 	for _, f := range all {
@@ -54,7 +56,7 @@ func disjoint(all []Field) (kept []Field) {
 	return kept
 }
 
-// FindInValue is Find for a text that is the whole value of a name.
+// FindInValue is Find for a text that is the whole value of a name-value pair.
 func FindInValue(name, text string) []Field {
 	if hasSecretName(name, text) {
 		return []Field{{name, text, 0, len(text)}}
@@ -64,8 +66,8 @@ func FindInValue(name, text string) []Field {
 
 var anyScheme = regexp.MustCompile(`^[A-Za-z][\w-]* +`)
 
-// FindInHeader is Find for the value of a header. It leaves the scheme of an authorization, and cookies that look like
-// preferences.
+// FindInHeader is Find for the value of a header. It does not report the scheme of an authorization, such as Bearer, or
+// cookies that look like preferences.
 func FindInHeader(name, value string) (found []Field) {
 	switch strings.ToLower(name) {
 	case "authorization", "proxy-authorization":

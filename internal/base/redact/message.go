@@ -13,10 +13,11 @@ type Message struct {
 	Body    string
 }
 
-// hasRemarks reports whether the body is an error, which may say under "password" what is wrong with that field.
+// hasRemarks reports whether the message is an error response. In its body, the value of a key such as "password" may
+// be a remark about that field ("too short") instead of a secret.
 func (m Message) hasRemarks() bool { return m.Status >= 400 }
 
-// LearnMessage adds the credentials of a message.
+// LearnMessage adds the credentials of a message to s, so that they are hidden wherever they occur.
 func (s *Secrets) LearnMessage(m Message) {
 	s.learn(Find(m.URL))
 	for _, line := range m.Headers {
@@ -29,8 +30,8 @@ func (s *Secrets) LearnMessage(m Message) {
 	s.learn(disjoint(credentials(m.Body, m.hasRemarks())))
 }
 
-// HideMessage returns a message without its credentials, its cookies, and the values that s has. Call LearnMessage
-// first, for all messages that are shown together.
+// HideMessage returns a message without its credentials, its cookies, and the secrets that s has learned. Call
+// LearnMessage first, for all messages that are shown together.
 func (s *Secrets) HideMessage(m Message) Message {
 	if s == nil {
 		return m

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// In the tables, a text in «» must be hidden, and all else must stay.
+// split takes a test case in which «» mark the parts that must be hidden. It returns the text without the marks, and
+// the expected result of redacting it.
 func split(marked string) (text, hidden string) {
 	for i, part := range strings.Split(strings.ReplaceAll(marked, "»", "«"), "«") {
 		text, hidden = text+part, hidden+[]string{part, Hidden}[i%2]
@@ -119,7 +120,7 @@ func TestEscapedSecretsAreMasked(t *testing.T) {
 	}
 }
 
-func TestASecretThatIsCutOffIsHidden(t *testing.T) {
+func TestATruncatedSecretIsHidden(t *testing.T) {
 	for _, marked := range []string{
 		"a «Tulip-H»…", "…«or-4711» b", "…«p-Harbor»…", "«Tulip-Harbor»\nb", "Tulip-Garden, Tulip",
 	} {
@@ -128,12 +129,12 @@ func TestASecretThatIsCutOffIsHidden(t *testing.T) {
 	}
 }
 
-func TestAShortOrCommonSecretGarblesNothing(t *testing.T) {
+func TestAShortOrCommonSecretIsHiddenOnlyAsAWholeValue(t *testing.T) {
 	text, want := split(`POST http://127.0.0.1/admin/1 {"count": 1, "pin": «1», "as": "«admin»"} by an admin`)
 	require.Equal(t, want, New("1", "admin").Mask(text))
 }
 
-func TestVariablesStandForSecrets(t *testing.T) {
+func TestSecretsAreReplacedByVariablesAndExpandedAgain(t *testing.T) {
 	env := map[string]string{"PASSWORD": "another"}
 	lookup := func(name string) (string, bool) {
 		value, ok := env[name]
@@ -155,7 +156,7 @@ func TestVariablesStandForSecrets(t *testing.T) {
 	require.Equal(t, text, expanded)
 }
 
-func TestACommandKeepsWhatIsNoSecret(t *testing.T) {
+func TestOnlyTheSecretsOfACommandAreReplaced(t *testing.T) {
 	for _, marked := range []string{
 		`PGPASSWORD=«a1b2c3» migrate --api-key '«d4e5f6»' --password=$PASSWORD -auth none --secret ./secret.txt`,
 		`smtp://user:«password»@mail.example mysql://ann:secret@localhost/a mysql://ann:«a%40b1»@localhost/a`,

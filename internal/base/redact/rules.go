@@ -25,12 +25,14 @@ var (
 	errorCode = regexp.MustCompile(`^([A-Za-z][a-z]{0,13}|[A-Z]{1,14})(_[a-z]{1,14}|_[A-Z]{1,14}){0,3}[.!]?$`)
 )
 
-// stems has a part of each name that the rules accept. Most names have none, which is cheap to see.
+// stems has a substring of each name that secretName matches. Most names contain no stem, which is cheaper to check
+// than the regular expression.
 //
 //simvet:allow a table that nothing changes
 var stems = strings.Fields("pass pw secret token key sess auth credential cookie sid srf jwt sig otp pin cv card")
 
-// commonWords are defaults and examples. They protect nothing, and reports have them in other meanings.
+// commonWords are usual default and example values. They are no real secrets, and they occur in reports with other
+// meanings.
 //
 //simvet:allow a table that nothing changes
 var commonWords = strings.Fields("true false null none undefined test testing example string default changeme " +
@@ -97,12 +99,13 @@ func hasSecretName(name, value string) bool {
 	return IsSecretName(name) || len(value) >= minOpaque && isKeyName(name)
 }
 
-// IsCommon reports whether a value is so short or so usual that it does not point to a secret where it occurs.
+// IsCommon reports whether a value is so short or so usual that its occurrence in a text is probably not the secret.
 func IsCommon(value string) bool {
 	return len(value) < minWord || slices.Contains(commonWords, strings.ToLower(value))
 }
 
-// isRemark reports whether the value of a field such as "password" rather says what is wrong with that field.
+// isRemark reports whether the value of a field such as "password" is an error message about that field, such as "is
+// too short", and not the secret itself.
 func isRemark(value string) bool {
 	return IsCommon(value) || errorCode.MatchString(value) ||
 		strings.Contains(value, " ") && !schemeAndToken.MatchString(value)
@@ -120,7 +123,8 @@ var (
 )
 
 // forms are patterns that recognize a secret without its name. The last group of a pattern is the secret, and a pattern
-// is tried only if the text has one of its marks. A closing delimiter is optional where the text may be cut off.
+// is tried only if the text contains one of the substrings in marks. A closing delimiter is optional where the text may
+// be cut off.
 //
 //simvet:allow a table that nothing changes
 var forms = []struct {
@@ -138,7 +142,7 @@ var forms = []struct {
 		regexp.MustCompile(`\b((?:[sr]k_(?:live|test)_|gh[pos]_|github_pat_|glpat-|xox[abp]-|AKIA)[\w-]{12,})`)},
 }
 
-// byForm returns the secrets that a text has by their forms.
+// byForm returns the secrets in a text that match one of the forms.
 func byForm(text string) (found []Field) {
 	for _, form := range forms {
 		if !slices.ContainsFunc(form.marks, func(mark string) bool { return strings.Contains(text, mark) }) {

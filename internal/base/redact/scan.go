@@ -35,7 +35,7 @@ const (
 type scanner struct {
 	text  string
 	visit func(Field, place)
-	owner Field // names a following member that is itself called "value" or "content"
+	owner Field // the field whose name applies to a following "value" or "content"
 }
 
 var multipartField = regexp.MustCompile(`(?s); name="([^"]*)"[^\r]*\r\n(?:[^\r]+\r\n)*\r\n(.*?)(?:\r\n--|$)`)

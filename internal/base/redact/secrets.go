@@ -15,8 +15,8 @@ const Hidden = "***"
 const maxLearned = 1000
 
 // Secrets has values that are hidden wherever they occur: escaped, in base64 or hexadecimal, or cut off. A common value
-// is hidden only where it is the whole value of a field. A nil *Secrets hides nothing. Its methods are safe for
-// concurrent use, except for the methods that add values.
+// (a short or usual word; see IsCommon) is hidden only where it is the whole value of a field. A nil *Secrets hides
+// nothing. Its methods are safe for concurrent use, except for the methods that add values.
 type Secrets struct {
 	known  []secret
 	common []string // declared values for which IsCommon is true
@@ -24,7 +24,7 @@ type Secrets struct {
 
 type secret struct {
 	value   string
-	encoded []string
+	encoded []string // see encodingsOf
 }
 
 // New returns the secrets that a user has declared.
@@ -85,7 +85,7 @@ func (s *Secrets) LearnValue(name, value string) {
 // Learn adds the credentials of a message, a log or a statement.
 func (s *Secrets) Learn(text string) { s.learn(credentials(text, true)) }
 
-// Error returns an error whose text has no secrets. It is nil for nil.
+// Error wraps err in an error whose text has no secrets. It returns nil if err is nil.
 func (s *Secrets) Error(err error) error {
 	if s == nil || err == nil {
 		return err
@@ -112,7 +112,7 @@ func (s *Secrets) Hide(text string) string {
 	return s.hide(text, credentials(text, true))
 }
 
-// hide returns a text without some of its fields, without their repetitions, and without the values that s has.
+// hide replaces with Hidden the found fields of a text, other occurrences of their values, and the values that s has.
 func (s *Secrets) hide(text string, found []Field) string {
 	if len(found) > 0 {
 		s = s.Clone()
@@ -160,8 +160,8 @@ func (s *Secrets) occurrences(text string) []Field {
 
 const (
 	ellipsis = "…"
-	// minCut is the length from which a part of a value is hidden beside an ellipsis. At the end of a line, where
-	// nothing marks a cut, it is twice as much.
+	// minCut is the shortest part of a truncated value that is hidden if it stands beside an ellipsis. At the end of a
+	// line, where no ellipsis shows the truncation, the part must be twice as long.
 	minCut = 5
 )
 
@@ -191,7 +191,7 @@ func (k *secret) appendOccurrences(found []Field, text string) []Field {
 	return found
 }
 
-// appendEnd adds the rest of the value, if a text continues with it after a cut.
+// appendEnd adds a field if the text at start, just after an ellipsis, has a later part of the value.
 func (k *secret) appendEnd(found []Field, text string, start int) []Field {
 	if at := strings.Index(k.value, text[start:start+minCut]); at >= 0 {
 		n := commonPrefix(text[start:], k.value[at:])
@@ -222,7 +222,8 @@ func isWholeWord(text string, start, end int) bool {
 }
 
 // encodingsOf returns how a value appears in SQL, in hexadecimal and in base64. Base64 encodes groups of three bytes,
-// so a value has three forms within a longer text. They lack the characters that also depend on its neighbors.
+// so a value has three forms within a longer text. These forms omit the first and last characters if those also depend
+// on the bytes around the value.
 func encodingsOf(value string) (all []string) {
 	if strings.Contains(value, "'") {
 		all = append(all, strings.ReplaceAll(value, "'", "''"))

@@ -14,9 +14,10 @@ type Variable struct{ Name, Value string }
 // Variables replaces secrets by ${secrets.NAME}. Equal values share a variable. The zero value has none.
 type Variables struct {
 	All []Variable // in the order of their first use
-	// Lookup, if it is set, finds the variables that exist already. Their names are used only for their own values.
+	// Lookup, if it is set, finds the environment variables that exist already. The name of such a variable is used
+	// only for a secret with the same value.
 	Lookup func(name string) (value string, ok bool)
-	// KeepsCommon leaves a value for which IsCommon is true in its field.
+	// KeepsCommon makes Replace leave a value unreplaced if IsCommon is true for it.
 	KeepsCommon bool
 }
 
@@ -63,8 +64,9 @@ func (v *Variables) Secrets() *Secrets {
 // anyPlaceholder matches a placeholder of a job file.
 var anyPlaceholder = regexp.MustCompile(`\$\{[^!{}][^{}]*\}`)
 
-// Replace returns a text with variables in the place of some of its fields, and of the values that have variables
-// already. Such a value stays if it is short or a plain word, because it may also be a name. Placeholders stay, too.
+// Replace returns text with ${secrets.NAME} in place of each field in found, and in place of other occurrences of
+// values that have a variable. Such an occurrence stays if the value is short or a plain word, because it may also be a
+// name. Existing placeholders stay, too.
 func (v *Variables) Replace(text string, found []Field) string {
 	placeholders := anyPlaceholder.FindAllStringIndex(text, -1)
 	touchesPlaceholder := func(f Field) bool {
@@ -84,6 +86,7 @@ func (v *Variables) Replace(text string, found []Field) string {
 	return text
 }
 
+// repetitions returns the occurrences in text of values that already have a variable.
 func (v *Variables) repetitions(text string) (found []Field) {
 	for _, variable := range v.All {
 		value := variable.Value
@@ -97,7 +100,7 @@ func (v *Variables) repetitions(text string) (found []Field) {
 	return found
 }
 
-// ReplaceInValue is Replace for a text that is the whole value of a name.
+// ReplaceInValue is Replace for a text that is the whole value of the field with the given name.
 func (v *Variables) ReplaceInValue(name, text string) string {
 	return v.Replace(text, FindInValue(name, text))
 }
@@ -105,8 +108,9 @@ func (v *Variables) ReplaceInValue(name, text string) string {
 // spacedFlag matches a flag of a command that has its value in the next word.
 var spacedFlag = regexp.MustCompile(`(?:^|\s)--?([\w-]+) +['"]?([^\s'"-][^\s'"]*)`)
 
-// ReplaceInCommand is Replace for a command or one of its arguments, which Expand restores exactly. It leaves variables
-// of the shell, paths, and common values other than the password for another machine.
+// ReplaceInCommand is Replace for a command or one of its arguments, which Expand restores exactly. It does not replace
+// shell variables, paths or common values, unless a common value is the password for another machine, as in
+// user:password@host.
 func (v *Variables) ReplaceInCommand(text string) string {
 	found := Find(text)
 	for _, m := range spacedFlag.FindAllStringSubmatchIndex(text, -1) {
@@ -124,8 +128,9 @@ func (v *Variables) ReplaceInCommand(text string) string {
 }
 
 var (
-	reference = regexp.MustCompile(`^(\$[A-Z_({]|\.{0,2}/[\w.-]+(/[\w.-]+)*$)`)
-	thisHost  = regexp.MustCompile(`^@(tcp\()?(localhost|127\.0\.0\.1|\[::1\]|/|:)`)
+	reference = regexp.MustCompile(`^(\$[A-Z_({]|\.{0,2}/[\w.-]+(/[\w.-]+)*$)`) // a shell variable or a path
+	// thisHost matches the text after a password if that text names the local machine.
+	thisHost = regexp.MustCompile(`^@(tcp\()?(localhost|127\.0\.0\.1|\[::1\]|/|:)`)
 )
 
 // ReplaceInArguments is ReplaceInCommand for a list of arguments.

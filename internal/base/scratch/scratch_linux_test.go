@@ -11,9 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-func TestMountsAreNotEntered(t *testing.T) {
+func TestRemoveDeletesNothingBelowAMountPoint(t *testing.T) {
 	bind := need.OwnMounts(t)
-	if bind == nil {
+	if bind == nil { // the test runs in a child process with its own mount namespace
 		return
 	}
 	t.Chdir(treeOf(t, "mine/below/file", "tree/a", "tree/in/folder/hidden", "tree/in/z", "tree/z/z", "second/file"))

@@ -19,7 +19,7 @@ func Fold(line string, width int) (lines []string) {
 				break
 			}
 		}
-		for i := at; i > width*2/3; i-- { // The last cell of a table moves as a whole.
+		for i := at; i > width*2/3; i-- { // Prefer two spaces, which separate the cells of a table.
 			if rest[i] == ' ' && rest[i-1] == ' ' {
 				at = i
 				break

@@ -27,10 +27,10 @@ const (
 	Success Tone = "1;32"
 	Strong  Tone = "1"
 	Faint   Tone = "2"
-	Delayed Tone = "33"
-	Rival   Tone = "35"
-	Broken  Tone = "31"
-	Command Tone = "36"
+	Delayed Tone = "33" // a goroutine is delayed
+	Rival   Tone = "35" // another goroutine overtakes the delayed goroutine
+	Broken  Tone = "31" // the step that fails or is stuck
+	Command Tone = "36" // a command for the user to run
 )
 
 // Line is a line of text without its line break.
@@ -42,7 +42,7 @@ type Line struct {
 // shared is the state of two streams that may show on one terminal.
 type shared struct {
 	mu       sync.Mutex // guards both streams, and status
-	status   io.Writer  // the stream that shows a status; nil if none does
+	status   io.Writer  // the stream that shows a status line (see Status); nil if none does
 	sanitize func(string) string
 	color    bool
 }
@@ -145,7 +145,7 @@ func Text(lines []Line) string {
 	return b.String()
 }
 
-// HasStatus reports whether a writer shows what Status gets.
+// HasStatus reports whether Status shows anything on w, which is so only on a terminal.
 func HasStatus(w io.Writer) bool { return terminalOf(w) != nil }
 
 // Status shows a line on a terminal until the next output replaces it. An empty text only erases the previous status.

@@ -65,7 +65,7 @@ func Cbrt(x float64) float64 {
 	if x < 0 {
 		return -Cbrt(-x)
 	}
-	// A third of the exponent gives 5 bits, and a rational function 23.
+	// Dividing the exponent by 3 gives a root that is accurate to 5 bits. A rational function improves that to 23 bits.
 	root := math.Float64frombits(math.Float64bits(x)/3 + 715094163<<32)
 	s := 19.0/35 + float64(root*root/x*root)
 	root = float64(root * (5.0/14 + 45.0/28/(s+99.0/70-864.0/1225/s)))

@@ -8,7 +8,8 @@ import (
 
 type draw = func(*rand.Rand) float64
 
-// Each checksum is from the standard library on amd64. A failure prints this machine's checksum for that library.
+// Each expected checksum is from the standard library on amd64. A failure also prints the standard library's checksum
+// on this machine.
 func TestResultsAreTheSameOnEveryProcessor(t *testing.T) {
 	of := func(f func(float64) float64, argument draw) draw {
 		return func(r *rand.Rand) float64 { return f(argument(r)) }

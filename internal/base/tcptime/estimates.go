@@ -21,12 +21,14 @@ type history struct {
 	stalledAt time.Duration
 }
 
+// stall records that an acknowledgement is overdue.
 func (h *history) stall(now time.Duration) {
 	if !h.stalled {
 		h.stalled, h.stalledAt = true, now
 	}
 }
 
+// recover records that an overdue acknowledgement has arrived, and how late it was.
 func (h *history) recover(now time.Duration) {
 	if h.stalled {
 		h.stalled, h.lateBy = false, max(h.lateBy, now-h.stalledAt)
@@ -65,6 +67,7 @@ func Between(shortest, longest time.Duration, draw func(n int) int) time.Duratio
 	return spread(shortest, longest, 32, draw)
 }
 
+// spread draws one of levels evenly spaced times from shortest to longest.
 func spread(shortest, longest time.Duration, levels int, draw func(n int) int) time.Duration {
 	return shortest + (longest-shortest)*time.Duration(draw(levels))/time.Duration(levels-1)
 }

@@ -13,14 +13,14 @@ type Path[T any] interface {
 	// Draw chooses a number below n. The default is 0.
 	Draw(n int) int
 	Latency() time.Duration
-	// Carries draws whether one packet reaches the kernel of the peer.
+	// Carries makes a random choice, and reports whether one packet reaches the kernel of the peer.
 	Carries() bool
 	// Deliver gets each segment once, in order.
 	Deliver(T)
-	// Responded says that the peer's response to a packet gets through. The response is a reset if the peer has no
+	// Responded is called when the peer's response to a packet gets through. The response is a reset if the peer has no
 	// socket any more.
 	Responded()
-	// TimedOut precedes each retransmission by the timer. It may call Sender.Stop to give up.
+	// TimedOut is called before each retransmission by the timer. It may call Sender.Stop to give up.
 	TimedOut(retransmissions int)
 }
 
@@ -38,8 +38,8 @@ type Sender[T any] struct {
 	state           state
 	retransmissions int // retransmissions by the timer since the last progress
 	cancelTimer     func()
-	estimates       estimates // drawn when queue gets its first segment
-	history         history
+	estimates       estimates // the timeouts and the window; drawn at random when queue gets its first segment
+	history         history   // earlier losses and late acknowledgements, which affect the estimates
 }
 
 type state uint8
@@ -157,7 +157,8 @@ func (s *Sender[T]) expectAcknowledgement(after time.Duration) {
 	s.Path.After(after, func() { s.acknowledge(upTo-s.acknowledged, packet) })
 }
 
-// acknowledge takes how many segments of the queue were delivered, and the latest packet that has arrived.
+// acknowledge handles an acknowledgement. delivered is the number of segments of the queue that it covers, and packet
+// is the number of the latest packet that has arrived.
 func (s *Sender[T]) acknowledge(delivered, packet int) {
 	if delivered < 0 || s.IsIdle() {
 		return
@@ -180,9 +181,9 @@ func (s *Sender[T]) acknowledge(delivered, packet int) {
 	}
 }
 
-// scheduleProbe restarts the timer of the tail loss probe after new data, as tcp_schedule_loss_probe does. A sender
-// that writes at least every second round trip keeps postponing the timer, and so backs off only when its congestion
-// window is full.
+// scheduleProbe restarts the timer of the tail loss probe after new data, as tcp_schedule_loss_probe does in Linux. A
+// sender that writes at least every second round trip keeps postponing the timer, and so backs off only when its
+// congestion window is full.
 func (s *Sender[T]) scheduleProbe() {
 	if s.IsIdle() || s.state == recovering {
 		return
@@ -203,7 +204,7 @@ func (s *Sender[T]) timeLeft() time.Duration {
 	return s.queue[0].sentAt + s.estimates.timeout - s.Path.Now()
 }
 
-// probe sends the data that waits, or else the last segment again.
+// probe sends a tail loss probe: the unsent data, or else the last segment again.
 func (s *Sender[T]) probe() {
 	if s.state == probed {
 		s.setTimer(max(s.timeLeft(), 0), s.expire)

@@ -12,7 +12,7 @@ import (
 
 const ms = time.Millisecond
 
-// times are in ms.
+// times holds numbers of milliseconds.
 type times = []time.Duration
 
 type event struct {
@@ -20,11 +20,11 @@ type event struct {
 	do func()
 }
 
-// link is the Path of both directions, with a round trip of 20 ms.
+// link implements Path for both directions of a connection, with a round trip of 20 ms.
 type link struct {
 	now       time.Duration
 	events    []*event
-	carries   func() bool
+	carries   func() bool // reports whether the next packet arrives
 	draw      func(n int) int
 	delivered []int
 }
@@ -58,6 +58,8 @@ func (l *link) connect() *Sender[int] {
 	return s
 }
 
+// The link loses all packets for two seconds. Each case has the times of the writes, and the times at which packets
+// then leave. A probe is TCP's tail loss probe.
 func TestWhenPacketsLeaveDuringAnOutage(t *testing.T) {
 	for name, c := range map[string]struct{ writes, packets times }{
 		"a probe, then backoff":             {times{0}, times{0, 220, 440, 880, 1760, 3520}},

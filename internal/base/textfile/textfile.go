@@ -1,8 +1,8 @@
 // Package textfile decodes the files that users save: job files, data files and recordings.
 //
 // Windows saves text in UTF-16, or puts a byte order mark before UTF-8. YAML 1.2 also allows UTF-16 without a mark
-// (section 5.2), which shows by the zero beside its first character. Invalid UTF-8 is left as it is, so that the caller
-// can name its line.
+// (section 5.2), which is recognized by a zero in the first or second byte. Invalid UTF-8 is left as it is, so that the
+// caller can name its line.
 package textfile
 
 import (

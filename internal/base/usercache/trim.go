@@ -14,8 +14,8 @@ import (
 const (
 	maxBytes  = 2 << 30
 	maxUnused = 30 * 24 * time.Hour
-	// lease is how long after its last use an entry counts as held. Hold renews it every minute; it is so much longer
-	// because a process may be suspended.
+	// lease is how long after its last use an entry counts as held, which keeps Trim from removing it. Hold renews the
+	// lease every minute. The lease is so much longer than that because a process may be suspended.
 	lease = 24 * time.Hour
 	// smallBytes is the size below which an entry is removed last: it frees little, and may hold a search's progress.
 	smallBytes = 1 << 20
@@ -24,10 +24,10 @@ const (
 	trimInterval = 10 * time.Minute
 	trimBytes    = maxBytes / 32
 
-	draftPrefix = "unfinished-"
+	draftPrefix = "unfinished-" // begins the name of an entry that is being written or removed
 )
 
-// A kind is a kind of entries.
+// A kind is a kind of cache entry.
 type kind struct {
 	folder  string
 	names   string // a regular expression; Trim leaves all other names alone

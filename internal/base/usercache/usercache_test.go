@@ -77,7 +77,9 @@ func TestTrimFollowsNoLink(t *testing.T) {
 	require.FileExists(t, target)
 }
 
-func TestAllKindsShareOneBound(t *testing.T) {
+// excess returns the entries that Trim removes. An entry has a path, a size, its last use, and whether a process may be
+// using it in place.
+func TestAllKindsOfEntriesShareOneSizeLimit(t *testing.T) {
 	now := time.Now()
 	const half = maxBytes / 2
 	small := entry{"small", 100, now.Add(-9 * day), false}
@@ -115,7 +117,7 @@ func TestAnEntryThatIsUsedDuringATrimIsNotRemoved(t *testing.T) {
 	require.FileExists(t, path)
 }
 
-func TestAnEntryIsHeldForLongerThanItsLease(t *testing.T) {
+func TestHoldKeepsRenewingTheLeaseOfAnEntry(t *testing.T) {
 	cache := newCache(t)
 	synctest.Test(t, func(t *testing.T) {
 		Hold(plant(t, cache, "servers/library-"+hex(24), 0))

@@ -69,8 +69,8 @@ func (f *file) line(number int) string {
 // Empty reports whether there is no value, or an unquoted ~ or null.
 func (n Node) Empty() bool { return n.yaml.Kind == yaml.ScalarNode && n.yaml.ShortTag() == "!!null" }
 
-// Text returns a scalar as it was typed, without quotes. ok is false for lists and mappings. For null in JSON,
-// which users do not type as text, the text is empty.
+// Text returns a scalar as it was typed, without quotes. ok is false for lists and mappings. In a JSON file, null gives
+// the empty text, because there an unquoted null is never meant as a word.
 func (n Node) Text() (text string, ok bool) {
 	if n.file.isJSON && n.Empty() {
 		return "", true

@@ -55,8 +55,8 @@ func (f *file) version11() string {
 	return hideBreaks.Replace(asVersion11(text))
 }
 
-// breaks replaces characters that end a line in YAML 1.1, but not in YAML 1.2, by noncharacters; shown restores
-// them.
+// hideBreaks replaces the characters that end a line in YAML 1.1, but not in YAML 1.2, by Unicode noncharacters.
+// restoreBreaks undoes that.
 var (
 	hideBreaks    = strings.NewReplacer("\u0085", "\ufdd0", "\u2028", "\ufdd1", "\u2029", "\ufdd2")
 	restoreBreaks = strings.NewReplacer("\ufdd0", "\u0085", "\ufdd1", "\u2028", "\ufdd2", "\u2029")

@@ -8,8 +8,8 @@ import (
 )
 
 // Texts calls the function each for every string value, with its path ("workflows[0].rate"), and replaces the value by
-// the result. Keys are not replaced. A value under a top-level key that starts with "x-" is visited where an alias
-// stands for it. A value with several aliases is visited once.
+// the result. Keys are not replaced. A value under a top-level key that starts with "x-" is visited only where a YAML
+// alias refers to it. A value with several aliases is visited once.
 func (n Node) Texts(each func(path, text string, n Node) (string, error)) error {
 	return n.texts("", map[*yaml.Node]bool{}, each)
 }

@@ -36,7 +36,7 @@ func show(t *testing.T, n yamlfile.Node) string {
 	return "{" + strings.Join(parts, " ") + "}"
 }
 
-func as16(text string, order binary.AppendByteOrder) string {
+func encodeUTF16(text string, order binary.AppendByteOrder) string {
 	var out []byte
 	for _, unit := range utf16.Encode([]rune(text)) {
 		out = order.AppendUint16(out, unit)
@@ -44,16 +44,16 @@ func as16(text string, order binary.AppendByteOrder) string {
 	return string(out)
 }
 
-func TestFilesAreReadAsPeopleSaveThem(t *testing.T) {
+func TestCommonEncodingsAndLayoutsParseAlike(t *testing.T) {
 	const text = "a: grün 😀\nb: [x, y]\n"
 	const want = `{a:"grün 😀" b:["x" "y"]}`
 	for name, file := range map[string]string{
 		"as it is":                 text,
 		"byte order mark":          "\ufeff" + text,
-		"UTF-16, little endian":    as16("\ufeff"+text, binary.LittleEndian),
-		"UTF-16, big endian":       as16("\ufeff"+text, binary.BigEndian),
-		"UTF-16 without a mark":    as16(text, binary.LittleEndian),
-		"UTF-16 BE without a mark": as16(text, binary.BigEndian),
+		"UTF-16, little endian":    encodeUTF16("\ufeff"+text, binary.LittleEndian),
+		"UTF-16, big endian":       encodeUTF16("\ufeff"+text, binary.BigEndian),
+		"UTF-16 without a mark":    encodeUTF16(text, binary.LittleEndian),
+		"UTF-16 BE without a mark": encodeUTF16(text, binary.BigEndian),
 		"CRLF":                     strings.ReplaceAll(text, "\n", "\r\n"),
 		"CR":                       strings.ReplaceAll(text, "\n", "\r"),
 		"no last line end":         strings.TrimSpace(text),

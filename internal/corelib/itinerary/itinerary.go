@@ -93,7 +93,7 @@ func Settle(early *load.Sample, last stats.Outcome) {
 	}
 }
 
-// Excuse makes a request OK whose response has failed in a way that the job expects.
+// Excuse marks a failed request as OK. It is for failures that the job expects.
 func Excuse(s *load.Sample) { s.Outcome, s.Cause, s.Err, s.Exchange = stats.OK, "", nil, nil }
 
 // AddTraffic adds what a request has transferred to the sample of the step or iteration that it belongs to.

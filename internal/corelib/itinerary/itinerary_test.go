@@ -17,6 +17,7 @@ var steps = []load.Step{
 	{Name: "cart", Pause: 8 * time.Second},
 }
 
+// When a step fails, the user still waits for the pauses of that step and of the remaining steps.
 func TestAFailedIterationKeepsItsPauses(t *testing.T) {
 	u := New(steps)
 	require.Equal(t, 15*time.Second, u.Failed(0, 0, nil))

@@ -11,17 +11,18 @@ import (
 
 // Interim is all that a stream has measured so far, or the sum of a workflow's streams in one datacenter.
 //
-// Entries need a leading gate and its ledger. While they get no acknowledgement, interim totals take another way, so
-// that a threshold can still abort the job:
+// A stream's entries are counted only by a leading gate with a working ledger. While no gate acknowledges them, interim
+// totals take another way, so that a threshold can still abort the job:
 //
 //	worker --> manager --> every gate --> the client that watches the job
 //
-// Each value replaces the one before, so any of them may be lost. No result counts them. A value never changes.
+// Each value replaces the one before, so any of them may be lost. The job's result does not include them.
+// An Interim is immutable.
 type Interim struct {
 	Stream        stats.Stream // a sum has shard 0, and the highest attempt
 	Client, Group string       // who the job belongs to
 	Part          Part
-	Waiting       stats.Steps // as stats.Entry.Waiting
+	Waiting       stats.Steps // how long the requests in flight have waited; see stats.Entry.Waiting
 }
 
 // Fields implements wire.Message.
@@ -67,13 +68,13 @@ func Sum(all []Interim) (sums []Interim) {
 	return sums
 }
 
-// partOf returns what the streams of one Part have in common.
+// partOf returns the job, datacenter and workflow of a stream. The streams that agree in these add up to one Part.
 func partOf(s stats.Stream) stats.Stream {
 	return stats.Stream{Job: s.Job, Datacenter: s.Datacenter, Workflow: s.Workflow}
 }
 
-// maxStale is how far a Part may lag behind interim totals before they replace it even though they have fewer requests.
-// Such totals lack the requests of a worker that is lost or silent.
+// maxStale is how far a Part may lag behind interim totals that count fewer requests than the Part. Beyond that lag,
+// the interim totals replace the Part anyway. They count fewer requests if a worker is lost or silent.
 const maxStale = 3 * time.Second
 
 // WithInterim returns the totals with each part replaced by its interim sum, if that sum is newer. used reports whether

@@ -37,15 +37,15 @@ func (a *Applied) Fields(c *wire.Coder) {
 	c.String(2, &a.Workflow)
 }
 
-// Totals are the sums of a job's entries after its warm-up. Totals are immutable, so any task may read them.
+// Totals are the sums of a job's entries after its warm-up. An entry is divided if its worker has separated the
+// measured requests from the warm-up's requests. Totals are immutable, so any task may read them.
 type Totals struct {
 	WarmUp, Window time.Duration
 	Parts          []Part
 	Waiting        []Waiting // one for each stream that has slow requests in flight
 	Rules          []Applied // one for each workflow that has started; only in a result
-	// Inexact means that Parts may lack requests after the warm-up. The cause is an entry whose worker has not
-	// separated the warm-up (see stats.Entry.Divided), if the entry spans the end of the warm-up, or was left out
-	// before the job's first window was known.
+	// Inexact means that Parts may lack requests after the warm-up. That happens if an undivided entry spans the end of
+	// the warm-up, or was left out before the job's first window was known.
 	Inexact bool
 
 	Entries uint64 // number of entries so far, including the warm-up's
@@ -132,7 +132,7 @@ func (t *Totals) With(entries []*stats.Entry) *Totals {
 func (t *Totals) ByPlan() bool { return t.Divided == t.Entries }
 
 // isMeasured counts an entry, and reports whether it is to be added: its worker has divided it, or all of its windows
-// are after the warm-up.
+// are after the warm-up. An entry covers the windows from e.K-e.Span to e.K.
 func (t *Totals) isMeasured(e *stats.Entry) bool {
 	first, warming := e.K-int64(e.Span), Windows(t.WarmUp, t.Window)
 	if t.Entries == 0 {

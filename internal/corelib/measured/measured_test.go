@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// entry has one request of a datacenter, which has ended in window k or up to span windows before.
+// entry returns an entry with one successful request of a datacenter. The request has ended in window k, or up to span
+// windows before.
 func entry(datacenter string, k int64, span uint32) *stats.Entry {
 	e := &stats.Entry{Stream: stats.Stream{Datacenter: datacenter, Workflow: "wf"}, K: k, Span: span}
 	e.Delta.OK = 1
@@ -17,12 +18,14 @@ func entry(datacenter string, k int64, span uint32) *stats.Entry {
 	return e
 }
 
+// The warm-up covers three windows, beginning with the earliest window of any datacenter. An entry is "merged" if it
+// spans several windows.
 func TestTheWarmUpCountsFromTheFirstWindow(t *testing.T) {
 	type list = []*stats.Entry
 	for name, c := range map[string]struct {
 		entries  []*stats.Entry
-		measured uint64
-		inexact  bool
+		measured uint64 // the number of requests that count, because they are after the warm-up
+		inexact  bool   // whether the warm-up cannot be separated exactly
 	}{
 		"in order":                   {list{entry("a", 10, 0), entry("a", 12, 0), entry("a", 13, 0)}, 1, false},
 		"very late":                  {list{entry("a", 10, 0), entry("a", 900, 0), entry("b", 13, 0)}, 2, false},

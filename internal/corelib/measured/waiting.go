@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Waiting is how long the requests in flight of one stream had waited at its newest entry. It lets a threshold abort a
-// job before hanging requests time out.
+// Waiting is how long the requests in flight of one stream had waited when its newest entry was made. It lets a
+// threshold abort a job before hanging requests time out.
 type Waiting struct {
 	Stream stats.Stream
 	Steps  stats.Steps // as stats.Entry.Waiting
@@ -20,6 +20,7 @@ func (w *Waiting) Fields(c *wire.Coder) {
 	wire.List(c, 2, (*[]stats.Step)(&w.Steps))
 }
 
+// takeWaiting replaces the waiting times of an entry's stream by the times in the entry.
 func (t *Totals) takeWaiting(e *stats.Entry) {
 	t.Waiting = slices.DeleteFunc(t.Waiting, func(w Waiting) bool { return w.Stream == e.Stream })
 	if len(e.Waiting) > 0 {
@@ -27,7 +28,8 @@ func (t *Totals) takeWaiting(e *stats.Entry) {
 	}
 }
 
-// WaitingIn returns how long the requests in flight in a part of the job have waited; "" stands for all.
+// WaitingIn returns how long the requests in flight of a datacenter, a workflow and a step have waited. An empty name
+// stands for all datacenters, workflows or steps.
 func (t *Totals) WaitingIn(datacenter, workflow, step string) (sum stats.Sketch) {
 	for _, w := range t.Waiting {
 		if datacenter != "" && w.Stream.Datacenter != datacenter || workflow != "" && w.Stream.Workflow != workflow {

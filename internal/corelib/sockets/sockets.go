@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// spare is how many files the process needs besides the users' connections. Any machine also has room for this many
-// users.
+// spare is how many files the process needs besides the users' connections. Up to this many users also fit on any
+// machine, so they are not checked.
 const spare = 100
 
 // reserved counts the users of this process that have connections of their own.

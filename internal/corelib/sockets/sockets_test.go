@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
+// Each virtual user with its own connection needs a file descriptor and a local port.
 func TestUsersNeedFilesAndPorts(t *testing.T) {
 	require.NoError(t, limits{}.check(100_000, 100_000))
 	require.NoError(t, limits{files: 1100, ports: 500}.check(1000, 500))

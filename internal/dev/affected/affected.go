@@ -11,16 +11,16 @@ import (
 type unit struct {
 	deps        []string // direct and indirect
 	testImports []string
-	testSource  string
+	testSource  string // the text of its test files
 }
 
 // everything lists the top-level files and folders whose change affects all tests.
 var everything = []string{"go.mod", "go.sum", ".ci", "tools", ".golangci.yml", ".gitattributes"}
 
-// The packages with which users' tests are built.
+// libraries are the packages with which users' tests are built.
 var libraries = []string{"./sim/cluster", "./sim/ops", "./sim/assert", "./sim/simtest"}
 
-// builds has the packages that tests compile without importing them.
+// builds lists, for each package, the packages that its tests compile without importing them.
 var builds = map[string][]string{
 	".":                                   {"./cmd/demo", "./scenarios/internal/player"},
 	"./cmd/windtunnel":                    libraries,
@@ -37,7 +37,7 @@ var builds = map[string][]string{
 // readsAll is the package whose tests read every file.
 const readsAll = "./internal/dev/repolint"
 
-// affected returns the sorted packages whose tests some changed files can reach.
+// affected returns the sorted packages whose tests the changed files can affect.
 func affected(all map[string]unit, files []string) (reached []string) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		uses := slices.Concat([]string{name}, all[name].testImports, builds[name])

@@ -6,7 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAChangeReachesItsUsers(t *testing.T) {
+// readsAll, the package whose tests read every file, is affected by any change.
+func TestAChangedFileAffectsThePackagesThatDependOnIt(t *testing.T) {
 	const manual = "./internal/dev/e2e/manual"
 	all := map[string]unit{
 		"./a": {}, "./b": {deps: []string{"./a"}}, "./c": {testImports: []string{"./b"}},
@@ -26,6 +27,7 @@ func TestAChangeReachesItsUsers(t *testing.T) {
 	require.Empty(t, affected(all, nil))
 }
 
+// The map builds lists the packages that tests compile without importing them.
 func TestThePackagesListedInBuildsExist(t *testing.T) {
 	for tests, built := range builds {
 		for _, name := range append([]string{tests, readsAll}, built...) {

@@ -1,7 +1,7 @@
-// Command affected prints the packages whose tests a change can reach, for ".ci/run changed COMMIT".
+// Command affected prints the packages whose tests a change can affect, for ".ci/run changed COMMIT".
 //
-// It reads the names of the changed files from its standard input, in the root of the module. A test is reached by its
-// imports, by the programs that it builds, and by the folders and files of the root that its source names.
+// It reads the names of the changed files from its standard input, in the root of the module. A test depends on its
+// imports, on the programs that it builds, and on the top-level folders and files that its source mentions.
 // The last two are approximations, so a merge still needs all of CI.
 //
 //simvet:outside a command on a real machine

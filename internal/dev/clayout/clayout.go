@@ -1,8 +1,9 @@
 // Package clayout translates the structs and integer constants of Go files to a C header, so that memory that both
-// languages use is declared once. Its test writes the header of the library for guests.
+// languages use is declared once. Its test writes the header of the C library that runs inside guests, such as
+// PostgreSQL.
 //
 // Names become snake case, in capitals for constants. A byte becomes a char, a uint8 a uint8_t, and the fields of an
-// embedded struct become those of the outer one. The header asserts the size of each struct.
+// embedded struct become fields of the outer struct. The header asserts the size of each struct.
 package clayout
 
 import (
@@ -22,7 +23,7 @@ import (
 // sizes returns the sizes of types on amd64, which are the same on arm64.
 func sizes() types.Sizes { return types.SizesFor("gc", "amd64") }
 
-// Translate returns the declarations for a file. Its types may use other files of their package, but no imports.
+// Translate returns the C declarations for a Go file. Its types may use other files of their package, but no imports.
 func Translate(path string) (string, error) {
 	paths, err := filepath.Glob(filepath.Join(filepath.Dir(path), "*.go"))
 	if err != nil {

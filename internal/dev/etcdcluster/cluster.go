@@ -1,8 +1,8 @@
-// Package etcdcluster runs an etcd cluster on this machine, for tests and measurements of what depends on one.
+// Package etcdcluster runs an etcd cluster on this machine, for tests and benchmarks of code that needs etcd.
 //
-// It needs the program etcd in PATH. Each member listens on Unix sockets, and is reached through ports of loopback
-// that lead there, by clients and by the other members. So no port can be taken by somebody else
-// while a member is down.
+// It needs the program etcd in PATH. Each member listens on Unix sockets. Clients and the other members reach it
+// through loopback ports, which this package keeps open and forwards to these sockets. So no other process can take a
+// port while a member is down.
 //
 //simvet:outside it runs other processes
 package etcdcluster
@@ -35,15 +35,15 @@ type Cluster struct {
 type Member struct {
 	Name string
 
-	clients, peers link // the links through which clients and other members reach this member
+	clients, peers link // the forwarded ports through which clients and other members reach this member
 	folder         string
 	args           []string
 	process        *exec.Cmd // nil while the member is down
 	ended          chan struct{}
 }
 
-// Start starts a cluster of n members, and returns when each of them responds. Each gets the further flags. The error
-// matches exec.ErrNotFound if there is no etcd.
+// Start starts a cluster of n members, and returns when each of them responds. Each member also gets the given flags.
+// The error matches exec.ErrNotFound if there is no etcd.
 func Start(ctx context.Context, n int, flags ...string) (*Cluster, error) {
 	if _, err := exec.LookPath("etcd"); err != nil {
 		return nil, fmt.Errorf("etcd cluster: install etcd-server: %w", err)

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// asOwner has this test binary start a cluster and wait.
+// asOwner is the environment variable that makes this test binary start an etcd cluster, as its owner, and wait.
 const asOwner = "WINDTUNNEL_ETCD_OWNER"
 
 func TestMain(m *testing.M) {
@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 	c, err := etcdcluster.Start(context.Background(), 1)
 	fmt.Println(err)
 	time.Sleep(time.Hour)
-	runtime.KeepAlive(c) // otherwise a garbage collection could end its members
+	runtime.KeepAlive(c) // otherwise a garbage collection could end the cluster's members
 }
 
 func TestMembersEndWithAKilledOwner(t *testing.T) {

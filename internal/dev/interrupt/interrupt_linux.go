@@ -1,9 +1,10 @@
-// Package interrupt finds out what a program leaves when it is killed, at each moment and not only at random ones.
+// Package interrupt finds out which files a program leaves behind when it is killed, at every moment and not only at
+// random moments.
 //
 // States runs the program once, stops it after every system call, and copies the folder that it writes whenever that
-// has changed. A check of each copy, as the next program would find it, replaces thousands of runs that are killed at
-// some time. It does not show what a machine leaves that loses its power: there, writes may be missing that were not
-// synced.
+// folder has changed. A check of each copy, as the next program would find it, replaces thousands of runs that are
+// killed at some time. The copies do not show what remains after a power failure, which may also lose writes that were
+// not synced.
 //
 //simvet:outside it runs and traces programs
 package interrupt

@@ -15,7 +15,8 @@ const (
 	reachedVariable = "MUTSAMPLE_REACHED" // a file that receives the index of each mutant when it is first reached
 )
 
-// switchSource is added to each package that has mutants. Its arguments are the package's name and the sample's size.
+// switchSource is the source of a file that is added to each package that has mutants. Its format arguments are the
+// package's name and the number of mutants.
 const switchSource = `package %s
 
 import (

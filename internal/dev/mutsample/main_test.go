@@ -55,6 +55,7 @@ func TestAnEndlessLoopIsEnded(t *testing.T) {
 }
 
 func TestOnlyTestsThatReachAMutantRunAndTheCheapestFirst(t *testing.T) {
+	// Each test has a name, its CPU time, and the indexes of the mutants that it reaches.
 	slow := &suite{tests: []test{{"Long", 9 * time.Second, []int{1}}, {"Short", 20 * time.Millisecond, []int{1, 2}}}}
 	fast := &suite{tests: []test{{"A", time.Millisecond, []int{1}}, {"B", 1, nil}, {"C", time.Millisecond, []int{1}}}}
 	suites := []*suite{slow, fast}

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// everyForm is Go source with each form of condition and statement that findMutants handles or must skip.
 const everyForm = `package p
 
 type flag bool

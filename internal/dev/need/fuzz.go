@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-// mutatedInputs is the number of inputs that AddSeeds derives in a long run.
+// mutatedInputs is the number of inputs that AddSeeds derives in a long run of the tests (above the level quick).
 const mutatedInputs = 5000
 
 // AddSeeds adds inputs to the seed corpus of a fuzz target. A long run also gets mutations of them. Unlike the inputs
-// of go test -fuzz, they are the same each time, so a commit that has passed passes again.
+// of go test -fuzz, the mutations are the same each time, so a commit that has passed passes again.
 func AddSeeds[T ~string | ~[]byte](f *testing.F, seeds ...T) {
 	mutations := Of(0, mutatedInputs)
 	if RaceDetector { // The fuzzed decoders use one goroutine, so more inputs would find no race.

@@ -119,7 +119,8 @@ func appendLine(path, line string) error {
 	return err
 }
 
-// NoRaceDetector marks a test that computes for long in one goroutine at a time, where the detector can find nothing.
+// NoRaceDetector skips a test under -race. It is for long computations that run one goroutine at a time, where the
+// detector can find nothing.
 func NoRaceDetector(t testing.TB) {
 	t.Helper()
 	if RaceDetector {

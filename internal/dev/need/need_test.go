@@ -24,6 +24,7 @@ func (o *observed) end(outcome string) {
 	runtime.Goexit()
 }
 
+// outcomeOf returns what a test does if it calls mark, a function such as Long: "runs", "skips" or "fails".
 func outcomeOf(t *testing.T, mark func(testing.TB)) string {
 	o := &observed{t, "runs"}
 	var test sync.WaitGroup

@@ -2,7 +2,7 @@ package need
 
 import "flag"
 
-// These are flags, not variables, so that the processes that a test starts do not inherit them.
+// These are flags, not environment variables, so that the processes that a test starts do not inherit them.
 var (
 	write  = flag.Bool("write", false, "rewrite generated pages and expected outputs instead of comparing them")
 	record = flag.String("record", "", "write samples of what this version makes into this `folder`")
@@ -11,5 +11,6 @@ var (
 // Write reports whether -write asks a test to rewrite the file with which it compares its result.
 func Write() bool { return *write }
 
-// Record returns the folder into which -record asks a test to write its samples, or "".
+// Record returns the folder that -record names, or "". Some tests then write samples of what this version produces
+// there, for later use as test data.
 func Record() string { return *record }

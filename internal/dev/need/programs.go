@@ -19,7 +19,8 @@ func Installed(t testing.TB, what string, found bool) {
 	}
 }
 
-// Program marks a test that needs one of some programs, at any level. A name may be a pattern for an absolute path.
+// Program marks a test that needs one of some programs, at any level of WINDTUNNEL_EFFORT. A name may be a pattern for
+// an absolute path.
 func Program(t testing.TB, alternatives ...string) {
 	t.Helper()
 	found := false
@@ -31,7 +32,8 @@ func Program(t testing.TB, alternatives ...string) {
 	Installed(t, strings.Join(alternatives, " or "), found)
 }
 
-// CC marks a test that needs Linux and a C compiler, as every test with a guest does. Its level is system.
+// CC marks a test that needs Linux and a C compiler, as every test with a guest does. The test runs only if
+// WINDTUNNEL_EFFORT is "system" or higher.
 func CC(t testing.TB) {
 	t.Helper()
 	Linux(t)

@@ -23,7 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/demo"
 )
 
-// maxBytes is the size limit of a picture: every download of the module has it.
+// maxBytes is the size limit of a picture. It is low because every download of the module includes the pictures.
 const maxBytes = 150_000
 
 // racePicture runs the demo, and shows its HTML report without the side panel.
@@ -48,7 +48,7 @@ func reportPicture(ctx context.Context) ([]byte, error) {
 		frame{page: 1180, width: 1180, height: 816, zoom: 1.5})
 }
 
-// triagePicture shows the top of the triage report of seven nights.
+// triagePicture shows the top of the triage report of seven nightly searches.
 func triagePicture(ctx context.Context) ([]byte, error) {
 	return samplePicture(ctx, "./internal/search/shards", "^TestSevenNights",
 		frame{page: 1280, width: 1280, height: 890, zoom: 1.25})

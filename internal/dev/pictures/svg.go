@@ -8,8 +8,8 @@ import (
 
 const (
 	border = "#c4cad1"
-	ink    = "#1c2128"
-	faint  = "#5c6670"
+	ink    = "#1c2128" // the colour of text
+	faint  = "#5c6670" // the colour of arrows and secondary text
 )
 
 // tone is the colours of a box.

@@ -20,6 +20,7 @@ func TestEachRequestIsInTheTableOfAnswers(t *testing.T) {
 		}
 		ast.Inspect(s.syntax, func(n ast.Node) bool {
 			call, isCall := n.(*ast.CallExpr)
+			// "andle" matches both Handle and handle in the name of a function that registers a handler.
 			if isCall && !s.test && strings.Contains(nameOfFunction(call), "andle") {
 				for _, argument := range call.Args {
 					if method := methodOfProtocol(argument); method != "" {

@@ -9,7 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// os.RemoveAll and rm descend into mounts, through which a test's TMPDIR may lead to the user's files.
+// os.RemoveAll and rm -r descend into mount points, and a test's TMPDIR may have the user's files mounted in it. So
+// only package scratch may delete a directory tree.
 func TestTreesAreDeletedOnlyByPackageScratch(t *testing.T) {
 	for _, s := range ours(t) {
 		// The script in curl.go is for the user to run, and its folder has only the output of curl.

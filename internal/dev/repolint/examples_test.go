@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An Example runs, and so checks something, only if it has an Output comment. That cannot be asked of packages whose
-// functions need the *testing.T of a test.
+// An Example runs, and so checks something, only if it has an Output comment. Packages whose functions need the
+// *testing.T of a test cannot have such an Example, so any Example counts for them.
 func TestFrameworkPackagesHaveAnExample(t *testing.T) {
 	framework := regexp.MustCompile(`^(core|core/rpc|core/stats|transport|sim(/.*)?)$`)
 	needT := []string{"sim/simtest", "sim/ops", "sim/cluster"}
@@ -58,7 +58,7 @@ func callsSomething(code ast.Node) (calls bool) {
 		})
 	}
 	ast.Inspect(code, func(n ast.Node) bool {
-		if call, ok := n.(*ast.CallExpr); ok && !isOfFmt(call) {
+		if call, ok := n.(*ast.CallExpr); ok && !callsFmt(call) {
 			calls = true
 		}
 		_, isLiteral := n.(*ast.FuncLit)
@@ -67,7 +67,7 @@ func callsSomething(code ast.Node) (calls bool) {
 	return calls
 }
 
-func isOfFmt(call *ast.CallExpr) bool {
+func callsFmt(call *ast.CallExpr) bool {
 	selector, ok := call.Fun.(*ast.SelectorExpr)
 	if !ok {
 		return false

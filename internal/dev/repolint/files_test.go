@@ -12,10 +12,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// maxTracked is the size of a tracked file in bytes: every clone and every download of the module has it.
+// maxTracked is the maximum size of a file in git, in bytes. Every clone and every download of the module has to fetch
+// such a file.
 const maxTracked = 2 << 20
 
-// The first bytes of programs and libraries, by the systems that they are for.
+// programs maps the magic numbers at the start of executables and libraries to the system that they are for.
 var programs = map[string]string{
 	"\x7fELF": "Linux", "MZ": "Windows", "\xfe\xed\xfa\xce": "macOS", "\xfe\xed\xfa\xcf": "macOS",
 	"\xce\xfa\xed\xfe": "macOS", "\xcf\xfa\xed\xfe": "macOS", "\xca\xfe\xba\xbe": "macOS", "!<arch>\n": "a linker",

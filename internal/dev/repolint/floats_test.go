@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// simulators are the packages that, with their dependencies, decide the run of a seed.
+// simulators are the packages that, with their dependencies, determine what happens in the run of a seed.
 var simulators = []string{
 	"./scenarios", "./sim/simtest", "./sim/ops", "./sim/cluster", "./internal/search/clusterhost/...",
 	"./internal/search/gotest/planner",

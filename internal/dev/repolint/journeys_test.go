@@ -10,7 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A row of docs/internals/architecture.md that names a function of a file.
+// namedFunction matches a table row of docs/internals/architecture.md that names a file and a function in it. The page
+// has four such tables, which follow a choice, a test, a race and a request through the code.
 var namedFunction = regexp.MustCompile("(?m)^\\| `([\\w/]+\\.go)` \\| `(\\w+)` \\|")
 
 func TestFunctionsThatTheArchitectureNamesExist(t *testing.T) {

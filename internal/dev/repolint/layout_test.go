@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// maxCommandLines is the number of lines of source below cmd, without tests.
+// maxCommandLines is the maximum number of lines of source below cmd, without tests.
 const maxCommandLines = 10_000
 
 func TestCommandsOnlyParseFlagsAndPrint(t *testing.T) {

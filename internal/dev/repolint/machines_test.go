@@ -29,7 +29,7 @@ func TestPropertiesHaveAFixedSeed(t *testing.T) {
 	}
 }
 
-func TestTestsRunGitByOneHelper(t *testing.T) {
+func TestTestsRunGitOnlyThroughNeedGit(t *testing.T) {
 	startsGit := regexp.MustCompile(`exec\.Command\w*\(.*"git"|"git (init|commit)`)
 	for _, s := range ours(t) {
 		if s.test && startsGit.MatchString(s.text) {

@@ -41,7 +41,7 @@ func TestMutantsStillApply(t *testing.T) {
 	}
 }
 
-func TestMutantsOfThePlansAndOfTheReplicatedStoreStillApply(t *testing.T) {
+func TestMutantsOfDeployedTestsAndRaftstoreStillApply(t *testing.T) {
 	const store = "examples/raftstore"
 	for folder, root := range map[string]string{"internal/dev/e2e/deployed": ".", store: store} {
 		mutants, err := mutate.Load(folder + "/testdata/mutants")
@@ -56,7 +56,7 @@ func TestMutantsOfThePlansAndOfTheReplicatedStoreStillApply(t *testing.T) {
 
 // CI compares how soon a scenario's mutant is found with the mutant's row in the score table. Without a row, it would
 // not notice a regression.
-func TestTheScoreHasEachMutantOfAScenario(t *testing.T) {
+func TestTheScoreTableHasARowForEachMutantOfAScenario(t *testing.T) {
 	mutants, err := mutate.Load("testdata/mutants")
 	require.NoError(t, err)
 	page, err := os.ReadFile("testdata/mutants/SCORE.md")

@@ -16,7 +16,7 @@ import (
 // it identifies one place in the code.
 func TestRareBranchesAreListedAndHaveOnePlaceEach(t *testing.T) {
 	var points []string
-	for _, s := range ours(t) {
+	for _, s := range ours(t) { // the Go files of this module
 		if s.test || !strings.HasPrefix(s.name, "core/") || strings.HasPrefix(s.name, "core/envtest/") {
 			continue
 		}
@@ -36,7 +36,8 @@ func TestRareBranchesAreListedAndHaveOnePlaceEach(t *testing.T) {
 			point, _ := strconv.Unquote(literal.Value) // a literal that compiles can be unquoted
 			folder := strings.Split(point, "/")[0]
 			if folder == "retry" {
-				folder = "rpc" // the code is in rpc now, but the names are keys of recorded runs
+				// The code of these branches is in package rpc, but their names begin with "retry" in stored runs.
+				folder = "rpc"
 			}
 			assert.True(t, strings.HasPrefix(s.name, "core/"+folder+"/"),
 				"%s:%d: %q: begin a rare branch's name with its package's", s.name, s.line(call.Pos()), point)

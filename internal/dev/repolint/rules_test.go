@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// core.Rules.Assert reports only the name of a rule, so the roles must use checks that also report the values.
-func TestRulesOfTheRolesStateTheirValues(t *testing.T) {
+// core.Rules.Assert reports only the name of a broken rule. So the roles in core/ (gate, manager, worker and client)
+// must use checks that also report what was expected and found.
+func TestCoreDoesNotCallRulesAssert(t *testing.T) {
 	for _, s := range ours(t) {
 		if s.test || !strings.HasPrefix(s.name, "core/") {
 			continue

@@ -21,7 +21,8 @@ func TestEveryScenarioAndInvariantIsRegistered(t *testing.T) {
 					made[n.Name.Name] = s.name
 				}
 			case *ast.CallExpr:
-				// With more arguments, it is a variable of that name.
+				// Constructors take at most one argument. A call with more is a call of a variable that has the same
+				// name.
 				if f, ok := n.Fun.(*ast.Ident); ok && len(n.Args) < 2 {
 					called[f.Name] = true
 				}

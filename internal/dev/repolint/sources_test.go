@@ -109,6 +109,7 @@ func listFiles(withNestedModules bool) []string {
 	return names
 }
 
+// ours returns all Go files of the module.
 func ours(t *testing.T) []source {
 	t.Helper()
 	all, err := sources()

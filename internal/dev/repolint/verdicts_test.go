@@ -44,8 +44,9 @@ func TestOnlyVerdictsClaimASuccess(t *testing.T) {
 	}
 }
 
-// An account.Cause excuses a failure. Converting one to an account.Reason would bypass account.Judge.
-func TestOnlyTheJudgeExcusesAFailure(t *testing.T) {
+// An account.Cause says why a failure does not count, and only account.Judge may accept it. Converting a Cause to an
+// account.Reason would bypass that check.
+func TestOnlyAccountJudgeSetsAFailureAside(t *testing.T) {
 	for _, s := range ours(t) {
 		for node := range ast.Preorder(s.syntax) {
 			if call, ok := node.(*ast.CallExpr); ok && !s.test && types.ExprString(call.Fun) == "account.Reason" {

@@ -104,7 +104,8 @@ func TestNoInitFunctionsOrDotImports(t *testing.T) {
 	}
 }
 
-// Notes about later work are forgotten: do the work now, or open an issue.
+// Notes about later work are forgotten: do the work now, or open an issue. The patterns in this file are split, so that
+// they do not match themselves.
 func TestNothingIsLeftForLater(t *testing.T) {
 	later := regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|X` + `XX)\b|\bt\.Skip`)
 	for _, s := range ours(t) {
@@ -124,7 +125,7 @@ func TestNothingIsLeftForLater(t *testing.T) {
 	}
 }
 
-func TestNoMachinesPathIsCommitted(t *testing.T) {
+func TestNoPathOfADevelopersMachineIsCommitted(t *testing.T) {
 	paths := regexp.MustCompile(`(/wo` + `rk/|/ro` + `ot/|/tmp/br` + `ief|/home/[a-z]+/)[^ ]*`)
 	for _, name := range files() {
 		if strings.Contains(name, "/testdata/rapid/") {
@@ -147,7 +148,7 @@ var (
 	linkTo   = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	fenced   = regexp.MustCompile("(?s)```.*?```")
 	heading  = regexp.MustCompile(`(?m)^#+ +(.*)$`)
-	notInTag = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+	notInTag = regexp.MustCompile(`[^\p{L}\p{N} _-]`) // the characters that an anchor leaves out
 )
 
 func TestMarkdownLinksLeadSomewhere(t *testing.T) {
@@ -248,7 +249,8 @@ func anchors(t *testing.T, name string) []string {
 	return found
 }
 
-// Words that stop a newcomer, each with its replacement in docs/reference/glossary.md or in standard English.
+// The test rejects words that confuse a newcomer. Each has a replacement in docs/reference/glossary.md or in standard
+// English.
 func TestCommentsAndPagesArePlainEnglish(t *testing.T) {
 	refused := regexp.MustCompile(`(?i)\b(befell|surely|heirs?|whyever|leans? on|have (it|them) again|had again|is to` +
 		`ld|so many in|goes on|went on|put off|asked to st` + `op|rung|the bell)\b`)

@@ -1,7 +1,7 @@
 // Command winedll prints bcryptprimitives.dll for .ci/wine/run.
 //
-// Go's runtime takes random numbers from that library, which Wine lacks before 8.15. This one has no code: it forwards
-// ProcessPrng to RtlGenRandom, which has the same parameters.
+// Go's runtime takes random numbers from that library, which Wine lacks before 8.15. The substitute has no code: it
+// forwards ProcessPrng to RtlGenRandom, which has the same parameters.
 //
 // The file is a PE image for amd64 with two pages: the headers, and a section with the export directory.
 //

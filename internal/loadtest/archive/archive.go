@@ -1,4 +1,5 @@
-// Package archive keeps the results of jobs in a folder, a file results.json each, for as long as an operator wants.
+// Package archive keeps the results of jobs in a folder for as long as an operator wants. Each job has one file, in the
+// format of results.json.
 //
 //	a, err := archive.Open(folder, archive.Limits{Age: 90 * 24 * time.Hour, Bytes: 1 << 30}, log)
 //	err = a.Add(document)      stores a result
@@ -29,7 +30,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// Limits are how much is kept; 0: any amount.
+// Limits say how much an archive keeps. A zero field means no limit.
 type Limits struct {
 	Age   time.Duration // since the end of the job
 	Bytes int64
@@ -51,8 +52,8 @@ type entry struct {
 	bytes int64
 }
 
-// Open opens a folder, and makes it if there is none. Files that are no results are left alone. log gets the
-// failures that no call returns.
+// Open opens a folder, and creates it if it does not exist. Files that are not results are left alone. Errors that no
+// method can return are written to log.
 func Open(folder string, limits Limits, log *slog.Logger) (*Archive, error) {
 	if err := os.MkdirAll(folder, 0o750); err != nil {
 		return nil, err

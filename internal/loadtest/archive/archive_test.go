@@ -80,6 +80,7 @@ func TestTheLastResultExpiresToo(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(folder, "j1.json"))
 }
 
+// expireAfter takes the time of the wall clock, and the time that has really passed since its last call.
 func TestAJumpOfTheClockDeletesNoResult(t *testing.T) {
 	const day = 24 * time.Hour
 	var logged strings.Builder
@@ -99,6 +100,7 @@ func TestAJumpOfTheClockDeletesNoResult(t *testing.T) {
 	require.Empty(t, a.jobs(), "time that has really passed counts")
 }
 
+// A result that was stored while the wall clock was far behind must not expire when the clock is corrected.
 func TestAResultOfAClockThatWasBehindSurvivesItsCorrection(t *testing.T) {
 	const day = 24 * time.Hour
 	a, err := Open(t.TempDir(), Limits{Age: 90 * day}, slog.New(slog.DiscardHandler))

@@ -18,8 +18,9 @@ const (
 	saveInterval = time.Hour
 )
 
-// advance returns the time by which results expire, after some time has really passed. It follows the wall clock, but
-// at most a tenth faster than real time: a clock that jumps ahead would delete results for good.
+// advance returns the archive's time, by which results expire, given its value before and the real time that has passed
+// since. It follows the wall clock, but at most a tenth faster than real time, because a clock that jumps ahead would
+// delete results for good.
 func advance(before, wall time.Time, passed time.Duration) time.Time {
 	if limit := before.Add(passed + passed/10); wall.After(limit) {
 		return limit

@@ -47,7 +47,8 @@ func (s Schema) Parse(data []byte) (*results.Document, error) {
 	return results.Parse("results.json", data)
 }
 
-// Sum returns the last line of the reconciliation, which has the sums. A job that never started has none.
+// Sum returns the last line of the reconciliation, the table that accounts for every planned request. That line has the
+// sums. For a job that never started, Sum returns a zero line.
 func Sum(r *results.Document) results.Line {
 	if len(r.Reconciliation) == 0 {
 		return results.Line{}
@@ -88,8 +89,8 @@ func AddsUp(r *results.Document) error {
 	return errors.Join(problems...)
 }
 
-// Explains returns an error if the count of a target lies outside of the bounds that a result states. All requests that
-// have failed must have reached the target.
+// Explains returns an error if received, the number of requests that the target has counted, lies outside the bounds
+// that a result states. It assumes that all failed requests have reached the target.
 func Explains(r *results.Document, received uint64) error {
 	return explains(r, received, r.Requests+Sum(r).RefusedSent-r.Unknown-r.Interrupted)
 }

@@ -2,11 +2,11 @@
 //
 //	b, found := browser.Find()
 //	b.Picture(ctx, url, "report.png", browser.View{Width: 390, Dark: true})
-//	b.Text(ctx, url)
+//	b.Text(ctx, url, time.Second)
 //	window, err := b.Start(ctx)     for a test that clicks, and waits for changes
 //
-// The browser can reach 127.0.0.1 and files only: it resolves no names, and its own traffic is turned off. A machine
-// without one has no pictures, and a test then checks less.
+// The browser can reach 127.0.0.1 and files only: it resolves no names, and its own traffic is turned off. If no
+// browser is installed, there are no pictures, and tests skip the checks that need one.
 //
 //simvet:outside it runs a browser
 package browser

@@ -22,7 +22,7 @@ type Window struct {
 	mu        sync.Mutex // held during a call
 	commands  *os.File
 	responses *bufio.Reader
-	calls     int
+	calls     int // the number of calls so far, which is the ID of the latest
 }
 
 // Start starts the browser, which ends with ctx. The caller must call Close.
@@ -62,7 +62,8 @@ func (w *Window) Close() { w.stop() }
 // arguments are the parameters of a method of the protocol.
 type arguments map[string]any
 
-// call calls a method, in a tab's session or with "" of the browser, and decodes its result. It ignores events.
+// call calls a method of the protocol, and decodes its result. session is a tab's session, or "" for the browser
+// itself. It ignores events.
 func (w *Window) call(session, method string, params arguments, result any) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -136,7 +137,8 @@ func (t *Tab) Eval(expression string) (string, error) {
 	return r.Result.Value, err
 }
 
-// Await returns when an expression is true. It may fail until then, as while the page loads.
+// Await waits until a JavaScript expression is true. It ignores errors of the expression, which occur while the page
+// loads.
 func (t *Tab) Await(expression string) error {
 	for shown := ""; ; {
 		if value, _ := t.Eval("!!(" + expression + ")"); value == "true" {
@@ -174,7 +176,7 @@ func (t *Tab) Click(selector string, between func()) error {
 	return errors.Join(err, mouse("mouseReleased"))
 }
 
-// Picture writes a picture of what the tab shows.
+// Picture writes a screenshot of the tab to a file.
 func (t *Tab) Picture(file string) error {
 	var picture struct{ Data []byte }
 	if err := t.call("Page.bringToFront", nil); err != nil {

@@ -36,7 +36,7 @@ const (
 type Authority struct {
 	certificate *x509.Certificate
 	key         crypto.Signer
-	tokens      []byte // the key from which the secrets of tokens are derived
+	tokens      []byte // the key from which the secrets of join tokens are derived
 	now         func() time.Time
 }
 

@@ -60,8 +60,8 @@ func TestWhoMayConnectToWhom(t *testing.T) {
 	a, other := authority(t, c), authority(t, c)
 	for _, x := range []struct {
 		self, peer string
-		dialled    bool
-		refusal    string // empty: accepted
+		dialled    bool   // whether self has dialled the peer
+		refusal    string // the expected error; empty if the peer is accepted
 	}{
 		{Gate, Client, false, ""},
 		{Gate, Manager, false, ""},
@@ -230,7 +230,7 @@ func TestNodesJoinAndRenew(t *testing.T) {
 	require.ErrorContains(t, err, "the token is for a manager, and this is a worker")
 
 	requireReplacedAfterCorrection(t, c, g, m, w)
-	for range 3 { // one day each: each certificate authenticates its own renewal
+	for range 3 { // half a certificate's life each; each certificate authenticates its own renewal
 		c.advance(Life/2 + time.Hour)
 		for _, member := range []*Member{g, m, w} {
 			before := member.current.Load()
@@ -305,6 +305,8 @@ func TestCertificatesFromFiles(t *testing.T) {
 	require.ErrorContains(t, err, "ca.pem")
 }
 
+// TestAnAuthorityIsMadeOnceAndOnlyForItsOwner checks that a second start reuses the authority's folder, and that only
+// the file's owner can read its key.
 func TestAnAuthorityIsMadeOnceAndOnlyForItsOwner(t *testing.T) {
 	c := newClock()
 	dir := filepath.Join(t.TempDir(), "authority")
@@ -352,6 +354,7 @@ func TestOnlyACertificateOfTheClustersAuthorityIsAccepted(t *testing.T) {
 }
 
 // requireReplacedAfterCorrection sets the clock back, so that the authority and all certificates are from the future.
+// It requires that each member has a valid certificate again after a refresh.
 func requireReplacedAfterCorrection(t *testing.T, c *clock, members ...*Member) {
 	c.advance(-2 * time.Hour)
 	for _, member := range members {

@@ -8,7 +8,7 @@ import (
 )
 
 // failoverDelay is how long a node may take to respond before the next node is asked, too. It is far shorter than
-// joinTimeout, because a manager that passes a request on has only the time of a handshake for all of its gates.
+// joinTimeout, because a manager that forwards a request must try all its gates within the timeout of one handshake.
 const failoverDelay = time.Second
 
 // askAny sends a request to the nodes in turn, and returns the first response that is a certificate or a refusal. The

@@ -38,7 +38,8 @@ func hungBeforeHandshake(t *testing.T, _ *Member) string {
 	return listener.Addr().String()
 }
 
-// The manager has only the time of a handshake to pass the worker's request on.
+// The worker joins through the manager. The manager must forward that request to the gate within the timeout of one
+// handshake.
 func TestNodesJoinAlthoughTheirFirstPeerHangs(t *testing.T) {
 	for name, hung := range map[string]func(*testing.T, *Member) string{
 		"before the handshake": hungBeforeHandshake, "after the handshake": hungAfterHandshake,

@@ -18,7 +18,7 @@ type Files struct {
 	Authorities string // certificates of the authorities to trust
 }
 
-// FromFiles returns a member whose certificate is in files.
+// FromFiles returns a Member, a node's identity in a cluster with certificates, whose certificate is read from files.
 func FromFiles(config Config, f Files) (*Member, error) {
 	var last [][]byte
 	return newMember(context.Background(), config, func(_ context.Context, old *credentials) (*credentials, error) {
@@ -41,7 +41,7 @@ func FromFiles(config Config, f Files) (*Member, error) {
 	})
 }
 
-// parse returns the credentials in the content of the files.
+// parse returns the credentials in texts, which has the contents of Certificate, Key and Authorities in this order.
 func (f Files) parse(texts [][]byte, config Config) (*credentials, error) {
 	pair, err := tls.X509KeyPair(texts[0], texts[1])
 	if err != nil {

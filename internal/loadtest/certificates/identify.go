@@ -36,7 +36,7 @@ func Roles() []string { return []string{Gate, Manager, Worker, Client} }
 // maxName bounds the name in a certificate, in bytes.
 const maxName = 128
 
-// checkName refuses names that a log or a page would not show as they are.
+// checkName refuses names that a log or a web page could not show unchanged.
 func checkName(name string) error {
 	bad := strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r >= 0x7f || r == '"' })
 	if name == "" || len(name) > maxName || bad {

@@ -30,7 +30,7 @@ type Config struct {
 	Revoked *Revoked
 }
 
-// Member is a node's part in a cluster with certificates.
+// Member holds and renews the certificate of one node of a cluster.
 type Member struct {
 	config    Config
 	authority *Authority // nil if the node issues no certificates
@@ -38,8 +38,8 @@ type Member struct {
 	current   atomic.Pointer[credentials]
 	// renew returns fresh credentials, or the current credentials if renewal is not due yet.
 	renew    func(context.Context, *credentials) (*credentials, error)
-	reminder reminder // warns of the certificate's expiry; used by newMember, then by Run
-	token    tokenReminder
+	reminder reminder      // warns of the certificate's expiry; used by newMember, then by Run
+	token    tokenReminder // warns of the expiry of the token with which the node has joined
 }
 
 // credentials are a node's certificate and the authorities that it trusts.
@@ -51,7 +51,7 @@ type credentials struct {
 	first *x509.Certificate
 }
 
-// isDue reports whether half of a certificate's life is over, or it is not valid yet.
+// isDue reports whether the certificate has to be renewed: half of its life is over, or it is not valid yet.
 func (c *credentials) isDue(now time.Time) bool {
 	leaf := c.certificate.Leaf
 	return !c.isValid(now) || now.After(leaf.NotAfter.Add(-leaf.NotAfter.Sub(leaf.NotBefore)/2))
@@ -101,8 +101,8 @@ func WithAuthority(config Config, a *Authority) (*Member, error) {
 	return m, err
 }
 
-// Join returns a member whose certificate a token has provided. It tries until a node responds, or ctx ends. If the
-// node refuses the token, the error is a *RefusedError.
+// Join returns a member that has obtained its certificate with a join token. It tries until a node responds, or ctx
+// ends. If the node refuses the token, the error is a *RefusedError.
 func Join(ctx context.Context, config Config, t *Token) (*Member, error) {
 	if err := t.CheckRole(config.Role); err != nil {
 		return nil, &RefusedError{err.Error()}
@@ -283,8 +283,8 @@ func (m *Member) remind(c *credentials) {
 	}
 }
 
-// remindOfToken warns before the node's token ends, and when it has ended: the node renews its certificate without it,
-// but cannot be started again.
+// remindOfToken warns before the node's token expires, and when it has expired. The node renews its certificate without
+// the token, but needs the token to start again.
 func (m *Member) remindOfToken() {
 	if text := m.token.warning(m.config.Now()); text != "" {
 		m.config.Log.Warn(text, "until", m.token.until, "new", "windtunnel token "+m.config.Role)

@@ -8,8 +8,8 @@ import (
 // reminder decides when to warn of a certificate that ends soon, or cannot be renewed: at once, and then once a day, or
 // once an hour in its last day.
 type reminder struct {
-	last time.Time
-	text string // text of the last warning
+	last time.Time // when the last warning was given
+	text string    // text of the last warning
 }
 
 // isDue reports whether to warn now, with this text, of a certificate that expires at end.
@@ -25,7 +25,7 @@ func (r *reminder) isDue(now, end time.Time, text string) bool {
 	return true
 }
 
-// maxReminded is how long before its end a certificate or a token is mentioned at the earliest.
+// maxReminded is the longest time before a certificate or a token expires at which a warning is given.
 const maxReminded = 14 * 24 * time.Hour
 
 // endsSoon reports whether a certificate has to be replaced now: it is in the last fifth of its life, and in its last

@@ -36,7 +36,7 @@ func TestWarningsAreRepeatedDailyAndThenHourly(t *testing.T) {
 	require.False(t, r.isDue(c.Now(), end, "has ended"))
 }
 
-func TestATokenThatEndsIsMentionedTwice(t *testing.T) {
+func TestATokenCausesOneWarningBeforeItExpiresAndOneAfter(t *testing.T) {
 	c := newClock()
 	r, warnings := tokenReminder{until: c.Now().Add(20 * 24 * time.Hour)}, []string(nil)
 	for range 30 {

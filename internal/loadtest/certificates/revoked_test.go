@@ -26,6 +26,8 @@ func TestRevokedPeersAreRefused(t *testing.T) {
 		Role: Gate, Name: "g", Now: c.Now, Log: slog.New(slog.NewTextHandler(&log, nil)), Revoked: revoked,
 	}, a)
 	require.NoError(t, err)
+	// try returns the errors of a client's new connection and of its existing connection, and a third error if the
+	// client is refused a new certificate.
 	try := func(name string) []error {
 		_, connecting := m.TLS().Identify(chainOf(t, a, Client, name), false)
 		_, r, err := newRequest(core.Peer{Name: name, Role: Client})
@@ -53,7 +55,7 @@ func TestRevokedPeersAreRefused(t *testing.T) {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		revoked.file.Refresh(m.config.Log, revokedText)
 	}
-	write("") // an editor has emptied the file, and still writes
+	write("") // an editor has truncated the file, and has not written the new content yet
 	require.Len(t, try("ann"), 3)
 	write("client ben\nann\n")
 	for range 2 {

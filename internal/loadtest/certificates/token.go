@@ -18,7 +18,7 @@ import (
 type Token struct {
 	claims claims
 	signed []byte // the claims as the authority has encoded them
-	secret []byte
+	secret []byte // the authority's MAC of signed
 }
 
 // claims are the readable part of a token.
@@ -35,8 +35,9 @@ const tokenPrefix = "windtunnel-token-"
 // MaxTokenLife is the longest time for which a token can be valid.
 const MaxTokenLife = 5 * 365 * 24 * time.Hour
 
-// NewToken returns the text of a token. Each client needs a name of its own, because jobs belong to names. Without a
-// name, the certificate has the node's name.
+// NewToken returns the text of a token. name is the name in the certificate of each node that joins with the token; if
+// it is empty, the certificate has the node's own name. A client's token needs a name, because a job belongs to the
+// client name that has submitted it.
 func (a *Authority) NewToken(role, name string, valid time.Duration) (string, error) {
 	if err := CheckToken(role, name, valid); err != nil {
 		return "", err
@@ -52,7 +53,7 @@ func (a *Authority) NewToken(role, name string, valid time.Duration) (string, er
 	return tokenPrefix + encoding.EncodeToString(signed) + "." + encoding.EncodeToString(mac(a.tokens, signed)), nil
 }
 
-// CheckToken returns an error if no authority can make such a token.
+// CheckToken returns an error if the role, name or validity period is not allowed in a token.
 func CheckToken(role, name string, valid time.Duration) error {
 	switch {
 	case role == Gate:
@@ -69,8 +70,8 @@ func CheckToken(role, name string, valid time.Duration) error {
 	return nil
 }
 
-// TokenText returns the text of a token that a command line or the environment gives: the text itself, or @FILE. Others
-// on the machine can see command lines, but neither files nor the environment.
+// TokenText returns the text of a token that a command line or the environment gives: the text itself, or @FILE. Other
+// users of the machine can see command lines, but neither private files nor the environment.
 func TokenText(value string) (string, error) {
 	path, isFile := strings.CutPrefix(value, "@")
 	if !isFile {

@@ -72,7 +72,7 @@ func (l Local) start(group *Group) (core.Address, error) {
 func (l Local) startDatacenter(group *Group, i int, gate core.Address) error {
 	config := manager.DefaultConfig()
 	config.Datacenter, config.Gate, config.StopWithin = l.Datacenters[i], gate, l.StopWithin
-	// a fixed name, because the manager's port changes with each restart
+	// Place identifies the manager across restarts. It is a fixed name, because the port changes with each restart.
 	config.Place = "local"
 	// Earlier in-process workers have ended: otherwise their process would still hold the ledger.
 	config.WorkersEnded = l.StartWorkers == nil && l.Ledger != nil
@@ -135,7 +135,8 @@ func StartManager(name string, config manager.Config, host Host) (
 	return n, address, err
 }
 
-// StartWorker starts a worker with the engines for HTTP, which send only to allowed targets; nil: to all.
+// StartWorker starts a worker with the engines for HTTP. They send only to the allowed targets, or to any target if
+// allowed is nil.
 func StartWorker(
 	config worker.Config, allowed *targets.Rules, files datafile.Folder, host Host,
 ) (*Node, error) {

@@ -5,7 +5,7 @@
 //
 // Two runs of the same system never have the same quantiles. So a change has an interval that contains the true change
 // with a probability of 95 %: if it includes 0, the runs may be equal. It covers what varied within the runs, not what
-// differs between runs, such as another machine; for that, repeat them.
+// differs between runs, such as another machine; to see that, repeat the runs.
 //
 //simvet:outside it compares files
 package compare
@@ -28,8 +28,8 @@ import (
 type Comparison struct {
 	Lines []Line // by part: the whole job first, then each workflow that both have, with its steps
 
-	workflows []string // that both jobs have
-	isSingle  bool     // both have only one, whose figures are those of the whole job
+	workflows []string // the workflows that both jobs have
+	isSingle  bool     // each job has only one workflow, so its figures equal the figures of the whole job
 }
 
 // Line is one figure of a part of both jobs.
@@ -38,8 +38,8 @@ type Line struct {
 	Step   string // of that workflow; empty: all of its requests
 	Figure string // as in a limit: p99, error_rate, iteration_p95
 	A, B   *float64
-	// Change is relative to A, or for shares, the difference: 0.1 is 10 %, or 10 points. It is nil if a figure was
-	// not measured.
+	// Change is relative to A: 0.1 is 10 %. For a fraction such as the error rate it is the difference: 0.1 is 10
+	// percentage points. It is nil if a figure was not measured.
 	Change *Change
 
 	ranges [2]*results.Range // of A and B; nil unless requests without a response leave a response time uncertain
@@ -50,7 +50,7 @@ type Line struct {
 	hasMoreErrors bool
 }
 
-// Change is a difference with its interval.
+// Change is a difference with its 95 % confidence interval.
 type Change struct {
 	Value     float64
 	Low, High *float64 // nil: too little data
@@ -157,6 +157,7 @@ func partOf(d *results.Document, w *results.Workflow) part {
 	return p
 }
 
+// stepOf returns what is compared of a step.
 func stepOf(d *results.Document, workflow string, s *results.Step) part {
 	p := part{
 		requests: s.OK + s.Failed + s.Unknown, failed: s.Failed + s.Unknown, times: &s.Service,
@@ -172,8 +173,8 @@ func stepOf(d *results.Document, workflow string, s *results.Step) part {
 	return p
 }
 
-// untimed returns how many requests have no response time. Results without measured totals have times for refused
-// connections, but those times say nothing about the target.
+// untimed returns how many requests have no response time. Results without measured totals (totals that leave out the
+// warm-up) have times for refused connections, but those times say nothing about the target.
 func untimed(requests uint64, causes []results.Cause, times *results.Quantiles) uint64 {
 	var unconnected uint64
 	for _, c := range causes {

@@ -42,8 +42,9 @@ func simulated(random *rand.Rand, slower, failing float64) *results.Document {
 	}
 }
 
-// Equal systems are reported as clearly different at most about one time in 20, and a real change is found.
-func TestOnlyRealChangesAreClear(t *testing.T) {
+// Equal systems are reported as clearly (significantly) different at most about one time in 20, and a real change is
+// found.
+func TestOnlyRealChangesAreSignificant(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	clear := map[string]int{}
 	const runs = 100
@@ -105,7 +106,7 @@ func TestALimitWithoutAnIntervalHasNoVerdict(t *testing.T) {
 	require.Zero(t, verdictOf(t, Of(fast, slow), "max > +200%"))
 }
 
-func TestMoreErrorsAreNoPassAlthoughTheyAreQuick(t *testing.T) {
+func TestQuickErrorsDoNotPassALatencyLimit(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	healthy, refusing := simulated(random, 1, 0), simulated(random, 0.1, 0.96)
 	c := Of(healthy, refusing)

@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
+// A search here is a load test that looks for the highest rate that meets some criteria.
 func TestTwoSearchesAreComparedByTheirHighestRates(t *testing.T) {
 	search := func(rate, low, high float64) *results.Document {
 		return &results.Document{

@@ -13,19 +13,19 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// Limit is a change that must not be exceeded: "p99 > +10%".
+// Limit bounds how much a figure may change between two load tests: "p99 > +10%".
 type Limit struct {
-	Text   string
-	Figure string
-	Part   string  // the text between its braces, as in a threshold; empty: the whole job
-	Change float64 // as in Line.Change
+	Text   string  // the limit as the user has written it
+	Figure string  // what is compared, such as p99, rate or error_rate
+	Part   string  // the workflow, step or tag that Text names in braces, as a threshold does; empty: the whole job
+	Change float64 // the bound, in the unit of Line.Change: 0.1 is 10 %
 	Below  bool    // Change is a lower bound, as in "rate < -5%"
 }
 
 var limitForm = regexp.MustCompile(
 	`^([a-zA-Z_]+[0-9.]*)\s*(?:\{(.+)\})?\s*([<>])\s*([+-]?)\s*([0-9]+(?:[.,][0-9]+)?)\s*%$`)
 
-// ParseLimit parses a limit. A change of the error rate is in points: from 1 % to 3 % it is +2%.
+// ParseLimit parses a limit. A change of the error rate is in percentage points: from 1 % to 3 % it is +2%.
 func ParseLimit(text string) (Limit, error) {
 	parts := limitForm.FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
@@ -72,7 +72,7 @@ var defaultLimit = Limit{Text: "error_rate > +0%, which applies unless you give 
 // Judge applies limits to the comparison. A limit on a tag, or on a step that several workflows have, applies to each
 // step by itself.
 func (c Comparison) Judge(limits []Limit) (v Verdict, _ error) {
-	allErrors, _ := defaultLimit.linesOf(c) // It has no selector, which could be wrong.
+	allErrors, _ := defaultLimit.linesOf(c) // Only a wrong selector gives an error, and defaultLimit has none.
 	needsDefault := len(limits) > 0 && len(allErrors) > 0
 	for _, l := range limits {
 		lines, err := l.linesOf(c)
@@ -97,7 +97,8 @@ func (v *Verdict) add(l Limit, lines []*Line) {
 		if len(lines) > 1 {
 			text += " in " + results.OneLine(line.title())
 		}
-		if l.isExceededBy(line.Change) || line.Figure == "rate" && l.isBeyond(line.Change) { // A rate is a count.
+		// A rate is an exact count.
+		if l.isExceededBy(line.Change) || line.Figure == "rate" && l.isBeyond(line.Change) {
 			v.Exceeded = append(v.Exceeded, text)
 		} else if doubt := l.doubt(line); doubt != "" {
 			v.Undecided = append(v.Undecided, text+", but "+doubt)
@@ -123,6 +124,8 @@ func (l Limit) doubt(line *Line) string {
 	return "this figure has no interval, so that may be chance"
 }
 
+// mayBeExceededByUnanswered reports whether the limit would be exceeded if the requests without a response had the
+// least favorable response times.
 func (l Limit) mayBeExceededByUnanswered(line *Line) bool {
 	if line.ranges[0] == nil {
 		return false
@@ -140,13 +143,16 @@ func (l Limit) mayBeExceededByUnanswered(line *Line) bool {
 	return l.isBeyond(&worst) && (worst.Low == nil || worst.Clear())
 }
 
+// isExceededBy reports whether a change is beyond the limit, and also statistically significant.
 func (l Limit) isExceededBy(c *Change) bool { return c.Clear() && l.isBeyond(c) }
 
+// isBeyond reports whether the value of a change is beyond the limit, whatever its confidence interval is.
 func (l Limit) isBeyond(c *Change) bool {
 	return l.Below && c.Value < l.Change || !l.Below && c.Value > l.Change
 }
 
-// linesOf returns the lines that a limit is about. It returns none unless both runs have measured all of them.
+// linesOf returns the lines of the comparison that a limit is about. A line is one figure of one part of the job. It
+// returns none unless both runs have measured all of these lines.
 func (l Limit) linesOf(c Comparison) (all []*Line, _ error) {
 	named := threshold.Condition{Selector: strings.TrimSpace(l.Part)}
 	named.Iteration = strings.HasPrefix(l.Figure, iterationPrefix)

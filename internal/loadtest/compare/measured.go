@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// alike returns both results with comparable totals: the measured totals if both have them, and otherwise the totals of
-// the whole job.
+// alike returns copies of both results whose totals are comparable. If both results have measured totals, which leave
+// out the warm-up, the copies use these. Otherwise they use the totals of the whole job.
 func alike(a, b *results.Document) (_, _ *results.Document) {
 	x, y := *a, *b
 	if a.Measured == nil || b.Measured == nil {
@@ -26,7 +26,7 @@ func settled(d *results.Document, points []series.Point) []series.Point {
 	return points[int(max(0, min(math.Ceil(d.Measured.SettledMS/d.Series.StepMS), float64(len(points))))):]
 }
 
-// Note says which totals of a result are compared with another result, unless they are simply all of its requests.
+// Note returns a remark on which totals of d are compared with the other result, or "" if there is nothing to say.
 // undecided means that the totals include a warm-up, which can hide any change.
 func Note(d, other *results.Document) (note string, undecided bool) {
 	switch {

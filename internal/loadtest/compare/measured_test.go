@@ -18,7 +18,7 @@ func afterColdStart(p95 float64) *results.Document {
 	}
 }
 
-func TestAWarmUpHidesNoChange(t *testing.T) {
+func TestASlowWarmUpDoesNotHideALatencyRegression(t *testing.T) {
 	before, after := afterColdStart(123), afterColdStart(543)
 	require.Len(t, verdictOf(t, Of(before, after), "p95 > +10%").Exceeded, 1)
 	note, undecided := Note(before, after)

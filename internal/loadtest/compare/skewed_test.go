@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// The interval of a high quantile is asymmetric: a few more slow requests would raise the quantile far.
+// The confidence interval of a high quantile is asymmetric: a few more slow requests would raise the quantile far. The
+// interval of the change between two results must be asymmetric, too.
 func TestSkewedIntervalsKeepTheirSides(t *testing.T) {
 	p99 := func(value, low, high float64) *results.Document {
 		return &results.Document{Latency: results.Quantiles{

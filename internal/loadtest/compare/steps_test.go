@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// journeys returns the result of a minute in which workflows have the steps "browse" and "pay". The step "pay" of the
-// first workflow is times slower.
+// journeys returns the result of a one-minute job whose workflows have the steps "browse" and "pay". The times of the
+// step "pay" of the first workflow are multiplied by slower.
 func journeys(random *rand.Rand, slower float64, workflows ...string) *results.Document {
 	e := outcome.Ending{
 		Result: &protocol.JobResult{State: protocol.JobCompleted},

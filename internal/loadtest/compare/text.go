@@ -34,7 +34,7 @@ func (c Comparison) Text() string {
 	return trimmed.String()
 }
 
-// Markdown returns the comparison as tables, one for each part.
+// Markdown returns the comparison as tables: one for the whole job, and one for each workflow and step.
 func (c Comparison) Markdown() string {
 	var out strings.Builder
 	for lines := c.shown(); len(lines) > 0; {
@@ -51,7 +51,7 @@ func (c Comparison) Markdown() string {
 	return out.String()
 }
 
-// shown returns the lines of the tables. Of steps and iterations, they have only the main figures.
+// shown returns the lines of the tables. For steps and iterations, it returns only the error rate, p50 and p95.
 func (c Comparison) shown() []Line {
 	return slices.DeleteFunc(slices.Clone(c.Lines), func(l Line) bool {
 		isMain := slices.Contains([]string{"error_rate", "p50", "p95"}, strings.TrimPrefix(l.Figure, iterationPrefix))
@@ -61,7 +61,7 @@ func (c Comparison) shown() []Line {
 
 func (l *Line) isOfIterations() bool { return strings.HasPrefix(l.Figure, iterationPrefix) }
 
-// title names the part of a line. It is empty for the whole job.
+// title names the workflow and the step of a line. It is empty for the whole job.
 func (l *Line) title() string {
 	if l.Step == "" {
 		return l.Part

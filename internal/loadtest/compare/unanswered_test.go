@@ -20,13 +20,16 @@ func verdictOf(t *testing.T, c Comparison, texts ...string) Verdict {
 	return v
 }
 
-// judge returns whether a limit is exceeded, and whether it is undecided. It allows any errors.
+// judge returns whether a limit is exceeded, and whether it is undecided. It adds a limit on the error rate that is
+// never exceeded, so that errors do not decide the verdict.
 func judge(t *testing.T, text string, before, after *results.Document) [2]bool {
 	v := verdictOf(t, Of(before, after), text, "error_rate > +100%")
 	return [2]bool{len(v.Exceeded) > 0, len(v.Undecided) > 0}
 }
 
-// withUnanswered returns a result with 1000 response times.
+// withUnanswered returns a result with 1000 response times, of which some are timeouts, plus some refused requests that
+// have no time. ranges bounds each quantile, whatever times the unanswered requests would have had.
+// Without a range, only a higher quantile can bound a quantile.
 func withUnanswered(refused, timeouts uint64, ranges map[string]*results.Range) *results.Document {
 	return &results.Document{
 		Requests: 1000 + refused, OK: 1000 - timeouts, Failed: refused, Unknown: timeouts,
@@ -58,7 +61,7 @@ func TestRequestsWithoutAResponseMayExceedALimit(t *testing.T) {
 	}
 }
 
-// The last release passed this run, although its service refuses all connections after 4.5 of 8 s.
+// The release that wrote this result passed the run, although its service refuses all connections after 4.5 of 8 s.
 func TestAReleasedResultOfACrashPassesNoComparison(t *testing.T) {
 	crashed, err := results.Read("../../../testdata/released/ce261851/results.json")
 	require.NoError(t, err)

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// Undecided says why the figures of a run say little about the target: it has no verdict, or it has failed although
+// Undecided says why the figures of a run say little about the target: the run has no verdict, or it has failed while
 // load was lost or the load generator was too slow. Otherwise it returns "".
 func Undecided(d *results.Document) string {
 	switch d.Verdict() {

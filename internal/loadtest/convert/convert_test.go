@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// setSecrets sets the variables of a job file to the values that its source had.
+// setSecrets sets the environment variables that a generated job file uses for secrets to the values in the input that
+// was converted.
 func setSecrets(t *testing.T, f *File) {
 	for _, s := range f.Secrets {
 		if s.Value != "" {
@@ -22,7 +23,7 @@ func setSecrets(t *testing.T, f *File) {
 	}
 }
 
-// parse parses a job file that was made.
+// parse parses a generated job file.
 func parse(t *testing.T, f *File) *jobfile.Job {
 	t.Helper()
 	setSecrets(t, f)
@@ -157,6 +158,7 @@ func TestCurlOptionsThatCannotBeConvertedAreReported(t *testing.T) {
 	}
 }
 
+// recorded is a browser recording in the HAR format.
 const recorded = `{"log": {"version": "1.2", "entries": [
 	{"startedDateTime": "2026-05-01T10:00:00.000Z", "time": 100, "_resourceType": "document", "request":
 		{"method": "GET", "url": "http://127.0.0.1:8080/", "headers": [{"name": ":authority", "value": "x"},
@@ -233,7 +235,7 @@ func TestValuesFromAResponseArePassedToLaterSteps(t *testing.T) {
 	require.Equal(t, []string{"${XSRF}"}, header(steps[2].Target, "X-XSRF"))
 }
 
-func TestARecordedFormIsSentAsOne(t *testing.T) {
+func TestARecordedFormKeepsItsEncoding(t *testing.T) {
 	file, err := HAR([]byte(`{"log": {"entries": [
 		{"startedDateTime": "2026-05-01T10:00:00Z", "request": {"method": "POST", "url": "http://127.0.0.1/up",
 			"headers": [{"name": "Content-Type", "value": "multipart/form-data; boundary=--x"}],
@@ -262,7 +264,7 @@ func TestARecordedFormIsSentAsOne(t *testing.T) {
 	require.Contains(t, string(file.Text), "not taken over: the file sea.png")
 }
 
-func TestVegetaTargetsTakeTurns(t *testing.T) {
+func TestVegetaTargetsBecomeWorkflowsWithEqualLoad(t *testing.T) {
 	for name, text := range map[string]string{
 		"http": "# a comment\r\nGET http://127.0.0.1:8080/a?b=1 HTTP/1.1\r\nX-A: 1\r\nX-A: 2\r\n\r\n" +
 			"POST http://127.0.0.1:8081/c\r\n",

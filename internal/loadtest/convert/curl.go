@@ -15,20 +15,20 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
-// command is a curl command while it is read.
+// command collects the options of a curl command while they are parsed.
 type command struct {
 	request
 	folder  string // folder of the job file; "": the working directory
 	stdin   string // curl's standard input, if the command line provides it
-	address string
+	address string // the URL as the command has it
 	data    []data
 	query   []string
 	parts   []part
 	upload  string // name of the file to upload
 	cookies []string
-	left    []string // names of default headers that the command suppresses
-	flags   map[string]bool
-	hops    int // --max-redirs
+	left    []string        // names of default headers that the command suppresses
+	flags   map[string]bool // see setsFlag
+	hops    int             // --max-redirs
 }
 
 // Curl converts a curl command line for a POSIX shell or for Windows, as browsers and API documentation give it. The
@@ -84,7 +84,8 @@ func shownValue(option, value string) string {
 	return shown(value)
 }
 
-// convertedOptions are the options that a job file has keys for.
+// convertedOptions are the options that a job file has keys for. In "X/request=", X is the option's short name, request
+// is its long name, and "=" says that it takes a value.
 var convertedOptions = map[string]func(c *command, value string) error{
 	"url=": func(c *command, v string) error {
 		if c.address != "" {
@@ -230,7 +231,7 @@ func (c *command) addHeaderLine(line string) error {
 	return nil
 }
 
-// curlVersion is the version that the User-Agent names, unless the command has its own.
+// curlVersion is the version in the User-Agent header, unless the command sets that header itself.
 const curlVersion = "8.14.1"
 
 func (c *command) hasHeader(name string) bool {
@@ -275,7 +276,8 @@ func (c *command) file(target string) (*File, error) {
 // variableHost matches an address whose host or port is in a variable.
 var variableHost = regexp.MustCompile(`^([A-Za-z]+://)?[^/?#]*\$\{`)
 
-// locate sets the target and the URL.
+// locate splits the command's address into the job's target (scheme, host and port) and the request's URL. A login in
+// the address becomes basic authentication.
 func (c *command) locate(j *job) error {
 	address := c.address
 	if !c.flags["globoff"] {

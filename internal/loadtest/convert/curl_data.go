@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 )
 
-// data is a part of the body, or of the query with --get.
+// data is the value of one option of curl such as --data: a part of the body, or of the query with --get.
 type data struct {
 	text string // as a job file has it
 	file string // name of a file with exactly this content, if the job can send the file
@@ -77,6 +77,7 @@ func (c *command) read(name string) (string, error) {
 		}
 		return c.stdin, nil
 	}
+	// Expand the shell variables in the name, which the parser has put between variableMark and variableEnd.
 	file, err := os.Open(marked.ReplaceAllStringFunc(name, func(variable string) string {
 		variable, usual, _ := strings.Cut(strings.Trim(variable, variableMark+variableEnd), ":-")
 		return cmp.Or(os.Getenv(variable), usual)
@@ -193,7 +194,7 @@ func (c *command) defaultMethod(method string) {
 	}
 }
 
-// setUpload sends a file. Its name is added to an address that has none.
+// setUpload makes the file of --upload-file the body. As in curl, its name is appended to a URL that ends with a slash.
 func (c *command) setUpload() error {
 	c.defaultMethod("PUT")
 	if strings.HasSuffix(c.url, "/") && !strings.Contains(c.url, "?") {

@@ -15,7 +15,7 @@ type option struct {
 	noted      bool                                 // a comment in the job file says that the option is ignored
 }
 
-// given is an option of a command.
+// given is an option that a curl command has, with its value.
 type given struct {
 	*option
 	value string
@@ -24,7 +24,8 @@ type given struct {
 // The options of curl are written as in "o/output=": with the short name, if there is one, and with a '=' if they need
 // a value. Options without '=' are switches that "no-" turns off.
 const (
-	// silentOptions concern what curl prints and stores, how often it tries, and what it does for other protocols.
+	// silentOptions are ignored without a comment. They concern what curl prints and stores, how often it tries, and
+	// what it does for other protocols.
 	silentOptions = `
 		a/append alt-svc= basic N/buffer clobber compressed-ssh c/cookie-jar= create-dirs create-file-mode=
 		q/disable disable-eprt disable-epsv disallow-username-in-url D/dump-header= egd-file= eprt epsv etag-save=
@@ -42,7 +43,8 @@ const (
 		tftp-blksize= tftp-no-options tls-earlydata 1/tlsv1 tlsv1.0 tlsv1.1 tlsv1.2 trace= trace-ascii=
 		trace-config= trace-ids trace-time B/use-ascii v/verbose wdebug= w/write-out= xattr`
 
-	// notedOptions may change the request, or its way to the target. Job files have nothing for them.
+	// notedOptions may change the request, or its way to the target. Job files have no equivalent, so they are ignored
+	// with a comment.
 	notedOptions = `
 		alpn anyauth ca-native capath= cert-status cert-type= ciphers= connect-timeout= crlf crlfile= curves=
 		delegation= dns-interface= dns-ipv4-addr= dns-ipv6-addr= dns-servers= doh-cert-status doh-insecure doh-url=
@@ -60,7 +62,8 @@ const (
 		tr-encoding upload-flags= vlan-priority=`
 )
 
-// refusedOptions make a request that a job file cannot stand for: it would go to another place, or be refused there.
+// refusedOptions maps the options that cannot be converted to the error message. Without such an option, the request
+// would go to another server, or the server would refuse it.
 var refusedOptions = map[string]string{
 	"K/config=":             "write the options in that file into the command",
 	"variable=":             "write its value into the command",
@@ -135,10 +138,11 @@ func findOption(name string) (*option, error) {
 type arguments struct {
 	rest  []string
 	given []given
-	next  bool // the rest is another request
+	next  bool // --next was read, so the remaining words are another request
 }
 
-// parseOptions reads the options of a command up to --next, in their order. An address is the value of --url.
+// parseOptions reads the options of a command up to --next, in their order. A word that is no option is a URL, and is
+// returned as the option --url.
 func parseOptions(words []string) (*arguments, error) {
 	a := &arguments{rest: words}
 	for onlyAddresses := false; len(a.rest) > 0; {

@@ -29,7 +29,7 @@ import (
 
 // echo is a server that keeps what it receives.
 type echo struct {
-	plain, secure string // its addresses
+	plain, secure string // the base URLs of its server without TLS, and of its server with TLS
 	mu            sync.Mutex
 	received      []string
 }
@@ -49,7 +49,8 @@ func serveEcho(t *testing.T) *echo {
 	return e
 }
 
-// names replaces the names of the servers by their addresses, or the other way round.
+// names returns a replacer of the placeholders URL, TLS and HOST by the addresses of the servers. If byAddress is
+// false, it replaces the addresses by the placeholders.
 func (e *echo) names(byAddress bool) *strings.Replacer {
 	pairs := []string{"URL", e.plain, "TLS", e.secure, "HOST", strings.TrimPrefix(e.plain, "http://")}
 	if !byAddress {
@@ -107,7 +108,7 @@ func (e *echo) take() string {
 	return all
 }
 
-// machine is an Env with a clock.
+// machine is a core.Env that implements only Now, with the real clock.
 type machine struct {
 	core.Env
 	boot time.Time
@@ -193,7 +194,7 @@ func TestAJobSendsWhatCurlSends(t *testing.T) {
 	}
 }
 
-// The list of the installed curl has every option, and whether it needs a value.
+// The converter must know each option in the help of the installed curl, and whether the option needs a value.
 func TestEveryOptionOfCurlIsKnown(t *testing.T) {
 	need.Linux(t) // macOS and Windows come with other releases of curl.
 	help, err := exec.CommandContext(t.Context(), "curl", "--help", "all").Output()

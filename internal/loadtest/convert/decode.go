@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfile"
 )
 
-// decode returns a file in UTF-8, without a byte order mark, and with \n at the ends of lines. Windows saves text in
-// UTF-16, too.
+// decode returns a file's content in UTF-8, without a byte order mark, and with \n at the ends of lines. It also
+// accepts UTF-16, in which some Windows programs save text.
 func decode(data []byte) ([]byte, error) {
 	text, err := textfile.Decode(data, nil)
 	if err == nil && !utf8.Valid(text) {
@@ -21,7 +21,8 @@ func decode(data []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, []byte("\r"), []byte("\n")), err
 }
 
-// maxFile is the maximum size of a file. Recordings have the responses, too.
+// maxFile is the maximum size of an input file in bytes. It is large because recordings of HTTP traffic also contain
+// the responses.
 const maxFile = 256 << 20
 
 // Read returns the content of a file, or of the standard input for "-".

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// File is a job file that is made of requests.
+// File is a job file that was converted from a source of requests, such as an OpenAPI description.
 type File struct {
 	Text []byte
 	// Rows is the content of a data file with the paths of many similar targets, or nil. The job file refers to it by
@@ -28,14 +28,14 @@ type File struct {
 type job struct {
 	name, target, rate string
 	notes              []string
-	shared             bool // the requests are workflows that share the rate
-	common             []load.Header
-	requests           []request // the steps of one user, unless they share the rate
-	leftOut            int       // requests at the end for which the job has no room
-	firstLeftOut       string
+	shared             bool              // the requests are workflows that share the rate
+	common             []load.Header     // the headers that all steps share
+	requests           []request         // the steps of one user, unless they share the rate
+	leftOut            int               // requests at the end for which the job has no room
+	firstLeftOut       string            // the name of the first of these requests
 	variables          redact.Variables  // for the credentials of the source
 	known              []redact.Variable // values that the source names as secrets
-	hasExamples        bool              // The values are examples of a description, and nobody has sent them.
+	hasExamples        bool              // The values are examples from an API description, not from recorded requests.
 }
 
 // leaveOut counts a request that is not converted because the job is full.
@@ -44,7 +44,7 @@ func (j *job) leaveOut(name string) {
 	j.firstLeftOut = cmp.Or(j.firstLeftOut, name)
 }
 
-// atMost leaves out the last requests if there are more than a job can have, and says how many are missing.
+// atMost keeps the first count requests, and adds a note that says how many were left out.
 func (j *job) atMost(count int) {
 	if more := len(j.requests) - count; more > 0 {
 		j.leftOut, j.firstLeftOut, j.requests = j.leftOut+more, j.requests[count].name, j.requests[:count]
@@ -162,7 +162,8 @@ func (r *request) write(out *strings.Builder, indent string) {
 	}
 }
 
-// writeNote writes a comment, and breaks a long one after its commas. A line end in it would end the comment.
+// writeNote writes a YAML comment, and breaks a long comment after its commas. Line ends and other control characters
+// become spaces, because a line end would end the comment.
 func writeNote(out *strings.Builder, indent, note string) {
 	line := strings.Map(func(r rune) rune {
 		if !unicode.IsGraphic(r) {
@@ -211,7 +212,7 @@ func writeHeaders(out *strings.Builder, indent string, headers []load.Header) {
 // plainText matches texts that need no quotes in YAML, wherever they stand.
 var plainText = regexp.MustCompile(`^[A-Za-z0-9/][A-Za-z0-9/._~=?&%;+-]*(:[A-Za-z0-9/][A-Za-z0-9/._~=?&%;+-]*)*$`)
 
-// quote returns a text in YAML.
+// quote returns a text as a YAML scalar, in quotes if it needs them.
 func quote(text string) string {
 	if plainText.MatchString(text) && !strings.EqualFold(text, "null") {
 		return text

@@ -15,14 +15,15 @@ type part struct {
 	value string // in YAML
 }
 
-// setParts sends a multipart form.
+// setParts makes the request's body a multipart form.
 func (r *request) setParts(parts []part) {
 	r.parts = parts
 	r.set("multipart", partsInYAML(parts))
 	r.removeHeader("Content-Type") // the original header names the boundary of the original body
 }
 
-// setForm sends a URL-encoded form. As in Postman, fields with the same name are grouped at the first of them.
+// setForm makes the request's body a URL-encoded form. As in Postman, fields with the same name are moved next to the
+// first field with that name.
 func (r *request) setForm(parts []part) {
 	first := map[string]int{}
 	for i, p := range slices.Backward(parts) {
@@ -63,11 +64,11 @@ func partsInYAML(parts []part) string {
 
 // partContent is what curl reads after the name of a part: "text", "@file" and options like ";type=text/plain".
 type partContent struct {
-	data, kind, fileName string
+	data, kind, fileName string // the text or the file's path, the content type, and the file name to send
 	hasKind, hasFileName bool
 }
 
-// addTextPart adds a text as it is.
+// addTextPart adds a part for curl's --form-string, whose text has no options and names no file.
 func (c *command) addTextPart(value string) error {
 	name, text, found := strings.Cut(value, "=")
 	if !found || name == "" {
@@ -77,7 +78,7 @@ func (c *command) addTextPart(value string) error {
 	return nil
 }
 
-// addPart adds a part of a form: "name=text", "name=@file;type=text/plain", "name=<file", "name=@file1,file2".
+// addPart adds a part for curl's --form: "name=text", "name=@file;type=text/plain", "name=<file", "name=@file1,file2".
 func (c *command) addPart(value string) error {
 	name, rest, found := strings.Cut(value, "=")
 	switch {
@@ -191,7 +192,8 @@ func (c *command) readPart(text, end string) (p partContent, rest string) {
 	return p, rest
 }
 
-// formWord reads a text up to a semicolon or the end. In quotes it may have both.
+// formWord reads a text up to a semicolon, or up to one of the characters in end. A quoted text may contain these
+// characters.
 func formWord(text, end string) (word, rest string) {
 	if strings.HasPrefix(text, `"`) {
 		var out strings.Builder

@@ -28,6 +28,7 @@ type recording struct {
 	Log struct{ Entries []entry }
 }
 
+// entry is one recorded request with its response.
 type entry struct {
 	Started      instant `json:"startedDateTime"`
 	Time         float64 // in milliseconds
@@ -54,7 +55,7 @@ type entry struct {
 		ViaServiceWorker bool `json:"_fetchedViaServiceWorker"`
 	}
 
-	followed bool     // The response belongs to the request to which this entry was redirected.
+	followed bool     // The response is from the next entry, to which this entry was redirected.
 	missing  string   // the part of the request that is not recorded
 	notes    []string // comments for the entry's step
 }
@@ -136,7 +137,7 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 }
 
 // ofEntries returns the job file in which the entries are the steps of one user. complete says that the recording has
-// every response.
+// every response, as a recording by windtunnel does; a browser's HAR file may lack some.
 func (j *job) ofEntries(entries []entry, options HAROptions, complete bool) (*File, error) {
 	entries = followRedirects(entries)
 	w := stepWriter{complete: complete, names: names{}, responses: newResponses(), jar: map[string]string{}}
@@ -151,7 +152,7 @@ func (j *job) ofEntries(entries []entry, options HAROptions, complete bool) (*Fi
 		j.requests[i].pause = min(max(pause, 0), load.MaxPause)
 	}
 	j.notes = append(j.notes, w.responses.provide(j.requests))
-	j.removeSecrets() // before share, because a basic login is a setting of its step
+	j.removeSecrets() // before j.share moves common headers, because basic authentication is a setting of its step
 	j.share(!complete)
 	return j.file(options.Target)
 }

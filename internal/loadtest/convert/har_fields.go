@@ -45,7 +45,7 @@ func urlFields(address string) (all []field) {
 	return append(all, pairFields(query, "&", at, resourceOf(address), url.QueryUnescape)...)
 }
 
-// pairFields returns the fields of a list such as a=1&b=2 that begins at an offset of its text.
+// pairFields returns the fields of a list such as a=1&b=2. at is the offset of the list in the text that contains it.
 func pairFields(list, separator string, at int, parent string, decode func(string) (string, error)) (all []field) {
 	for pair := range strings.SplitSeq(list, separator) {
 		if name, encoded, _ := strings.Cut(pair, "="); encoded != "" {
@@ -64,8 +64,8 @@ func pairFields(list, separator string, at int, parent string, decode func(strin
 	return all
 }
 
-// withMembers returns a field and, if its value is a JSON object or list, the fields within it. written is the value
-// in its text, where it may be percent-encoded.
+// withMembers returns a field and, if its value is a JSON object or list, the fields within it. written is the value as
+// it appears in the request, where it may be percent-encoded.
 func (f field) withMembers(written string) []field {
 	all := []field{f}
 	if !strings.ContainsAny(f.value, "{[") || !json.Valid([]byte(f.value)) {
@@ -115,7 +115,8 @@ func bodyFields(body, resource string) []field {
 	return all
 }
 
-// matchedFields returns a field for each match of a name and a value in a part of a text that begins at an offset.
+// matchedFields returns a field for each match of pattern, whose two groups are a name and a value. at is the offset of
+// part in the whole text.
 func matchedFields(pattern *regexp.Regexp, part string, at int, parent string) (all []field) {
 	for _, m := range pattern.FindAllStringSubmatchIndex(part, -1) {
 		all = append(all, field{
@@ -127,8 +128,8 @@ func matchedFields(pattern *regexp.Regexp, part string, at int, parent string) (
 
 var jsonToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(\s*:)?|-?[0-9][0-9.eE+-]*|[{}\[\]]`)
 
-// jsonFields returns the strings and numbers of valid JSON. Items have the name of their list. The fields within a
-// string follow it.
+// jsonFields returns the strings and numbers of valid JSON as fields. The items of a list have the list's name. Fields
+// that are embedded in a string follow the field of that string.
 func jsonFields(text, resource string) (all []field) {
 	current := field{parent: resource} // the names of the next value
 	var enclosing []field
@@ -168,7 +169,7 @@ func ownerName(name, parent string) string {
 	return name
 }
 
-// resourceOf returns the last segment of a path that is a word, and is not a usual verb.
+// resourceOf returns the last segment of a path that has no digit, and is not a common verb such as "create".
 func resourceOf(address string) string {
 	path, _, _ := strings.Cut(address, "?")
 	for _, segment := range slices.Backward(strings.Split(strings.TrimSuffix(path, ".json"), "/")) {

@@ -15,7 +15,7 @@ import (
 // markup is a page or a URL of a response, from which a job takes values by regular expressions.
 type markup struct {
 	text string
-	keys string // YAML keys that precede "regex:" in a place, such as "header: Location, "
+	keys string // what precedes "regex:" in the job file's entry for a value, such as "header: Location, "
 }
 
 // pattern is a regular expression for a value and its surroundings, without groups.
@@ -24,8 +24,8 @@ type pattern struct{ before, value, after string }
 func (p pattern) String() string { return p.before + "(" + p.value + ")" + p.after }
 
 const (
-	// maxMatches is how many tags, parameters and assignments of a page are looked at. A regular expression cannot
-	// count further.
+	// maxMatches is how many tags, parameters and assignments of a page are looked at. Package regexp allows no higher
+	// repeat count, which selecting needs to skip earlier matches.
 	maxMatches = 1000
 	// idPattern matches a UUID or a number as a segment of a link.
 	idPattern      = `(` + uuidPattern + `|[0-9]+)(?:[/"'?#]|$)`
@@ -67,7 +67,8 @@ func (m markup) fields(resource string) (all []offer) {
 	return all
 }
 
-// links returns the first and the last ID of each entity in the paths of URLs, and the IDs and tokens of queries.
+// links returns the IDs and tokens in the URLs of the text. For paths such as /orders/7, it returns the first and the
+// last ID of each entity ("orders"). For queries, it returns the parameters that look like IDs or tokens.
 func (m markup) links() (all []offer) {
 	var entities []string
 	for _, link := range linkedID.FindAllStringSubmatch(m.text, -1) {
@@ -104,14 +105,14 @@ func (m markup) assignments() (all []offer) {
 	return all
 }
 
-// offer returns the value that a pattern matches at an offset.
+// offer returns an offer of the field f, whose value p matches at the offset at.
 func (m markup) offer(f field, p pattern, at int, decode string) offer {
 	return offer{f, func() string { return m.keys + "regex: " + quote(m.selecting(p, at)) + decode }}
 }
 
 // selecting returns a regular expression that selects, among the matches of a pattern, the value at an offset. It
-// prefers what holds when the page has other content: the target of the form or link, then the last match, and only
-// then the number of the match.
+// prefers expressions that still work when the page has other content: the first match, then the match after the target
+// of the form or link, then the last match. Only if none of these fits does it count the matches.
 func (m markup) selecting(p pattern, at int) string {
 	candidates := []string{p.String()}
 	if targets := destination.FindAllString(m.text[:at], -1); len(targets) > 0 {

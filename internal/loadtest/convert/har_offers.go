@@ -13,11 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
-// offer is a value of a recorded response that a step could provide.
+// offer is a value in a recorded response, such as a token, that the step could extract for later requests.
 type offer struct {
 	field
-	// place returns where the response has the value, in the syntax of the key provide. It may search a whole page, so
-	// it is called only for the values that a request uses.
+	// place returns where the response has the value, in the syntax of the job file's key "provide". It may search a
+	// whole page, so it is called only for the values that a request uses.
 	place func() string
 }
 
@@ -65,6 +65,7 @@ func (e *entry) creates() bool {
 }
 
 // offersOf returns the values of a response. Among equal values, the value with the simplest place comes first.
+// resource is the word in the request's path that names what it is about, such as "orders".
 func offersOf(e *entry, resource string) (all []offer) {
 	for _, c := range e.setCookies() {
 		place := "cookie: " + quote(c.Name)

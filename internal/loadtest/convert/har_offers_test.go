@@ -16,10 +16,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// A responder returns a response for entryOf that contains token, among other tokens that next returns.
+// A responder returns an HTTP response, in the notation that entryOf parses. The response contains token, and may
+// contain decoy tokens that next returns.
 type responder func(token string, next func() string) string
 
-// pageWith escapes the token as a real template does.
+// pageWith returns a responder that renders an HTML template, and so escapes the token as a real page does.
 func pageWith(t *testing.T, text string) responder {
 	return func(token string, next func() string) string {
 		var page strings.Builder
@@ -52,7 +53,9 @@ func responders(t *testing.T) map[string]responder {
 	}
 }
 
-func TestARecordingTakesTheNewTokenFromTheNextResponse(t *testing.T) {
+// A job that is converted from a HAR recording extracts a token from the live response, instead of sending the recorded
+// token again.
+func TestAConvertedRecordingExtractsFreshTokens(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{})
 	bytes := func() []byte {
 		b := make([]byte, 24)

@@ -12,10 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/urlroute"
 )
 
-// stepWriter converts the entries of a recording, in their order. What an earlier response gave becomes a
-// placeholder.
+// stepWriter converts the entries of a HAR recording, in their order, to the steps of a job file. A value that came
+// from an earlier response becomes a placeholder.
 type stepWriter struct {
-	// complete says that the recording has all responses, so a cookie that none has set is the client's own.
+	// complete says that the recording has all responses, so a cookie that no response has set is the client's own.
 	complete  bool
 	names     names
 	responses *responses
@@ -102,7 +102,8 @@ func (w *stepWriter) addAuthorization(header, value string) {
 	w.current.addHeader(header, w.fill(value, []field{token}))
 }
 
-// addReferer adds the address of a page. Its IDs get no notes, because the request does not act on them.
+// addReferer adds a Referer header. IDs in its URL get no comments in the job file, because the request does not act on
+// them.
 func (w *stepWriter) addReferer(header, value string) {
 	notes := w.current.notes
 	origin, address := cutOrigin(value)
@@ -142,8 +143,8 @@ func (w *stepWriter) addCookies(header, list string) {
 	}
 }
 
-// addBody adds a body. A form may have been recorded by its fields. A form with files is multipart, whatever the type
-// says.
+// addBody adds the body of a request. A recording may have the fields of a form instead of its text. A form with files
+// is multipart, whatever its MIME type says. resource is the name of what the URL's path refers to.
 func (w *stepWriter) addBody(e *entry, resource string) {
 	r, sent := w.current, &e.Request.PostData
 	fill := func(body string) string {
@@ -198,7 +199,7 @@ func (w *stepWriter) fill(text string, fields []field) string {
 	return out.String() + w.substitute(text[done:])
 }
 
-// placeholderOf returns what stands for a field, or false if it stays as it is.
+// placeholderOf returns the placeholder that replaces a field, or false if the field stays as it was recorded.
 func (w *stepWriter) placeholderOf(f field) (string, bool) {
 	if v := w.responses.find(f); v != nil {
 		if placeholder, ok := w.responses.placeholder(v); ok {

@@ -87,7 +87,8 @@ func (j *job) asSent(entries []entry) (sent []entry) {
 	return sent
 }
 
-// reconcileBody makes the headers of a request agree with its recorded body, and notes what that lacks.
+// reconcileBody makes the headers of a request agree with its recorded body, and notes in e.missing what the recording
+// lacks.
 func (e *entry) reconcileBody() {
 	request, body := &e.Request, e.body()
 	length, _ := strconv.Atoi(headerOf(request.Headers, "Content-Length"))
@@ -103,7 +104,7 @@ func (e *entry) reconcileBody() {
 		}
 		return
 	case isCompressed && (strings.HasPrefix(body, "\x1f") || strings.ContainsRune(body, utf8.RuneError)):
-		if utf8.ValidString(body) { // Other bodies get their note later.
+		if utf8.ValidString(body) { // request.setBody adds the note for a body that is not UTF-8.
 			request.PostData.Text, e.missing = "", "the compressed body, which was recorded as a text"+advice
 		}
 	case isCompressed:

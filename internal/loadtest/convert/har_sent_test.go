@@ -12,6 +12,8 @@ func TestAHARIsConvertedToTheRequestsThatTheBrowserReallySent(t *testing.T) {
 	header := func(name, value string) string {
 		return fmt.Sprintf(`"headers": [{"name": %q, "value": %q}]`, name, value)
 	}
+	// entry, request and response are members of the second HAR entry. The job file must contain the text has, and must
+	// not contain the text lacks.
 	for name, c := range map[string]struct{ entry, request, response, has, lacks string }{
 		"cached":         {`"_fromCache": "disk",`, `"method": "GET"`, ok, "the browser took", "/second"},
 		"cached, Safari": {`"_fetchType": "Memory Cache",`, `"method": "GET"`, ok, "from its cache", "/second"},

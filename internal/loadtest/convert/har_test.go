@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// entryOf parses "METHOD PATH BODY | Name: value -> STATUS BODY | Name: value".
+// entryOf returns a HAR entry, a recorded request with its response, for a line of the form "METHOD PATH BODY | Name:
+// value -> STATUS BODY | Name: value".
 func entryOf(line string) (e entry) {
 	parse := func(message string, words int) (head []string, headers []recordedHeader) {
 		parts := strings.Split(message, " | ")
@@ -30,6 +31,7 @@ func entryOf(line string) (e entry) {
 	return e
 }
 
+// recordingOf converts a recording, given as lines for entryOf, to a job file.
 func recordingOf(t *testing.T, lines ...string) *File {
 	t.Helper()
 	var entries []entry
@@ -45,7 +47,7 @@ func recordingOf(t *testing.T, lines ...string) *File {
 func TestIDsAndTokensBecomePlaceholdersOnlyWhereTheyNameTheSameThing(t *testing.T) {
 	const order, product = `POST /orders {} -> 201 {"id": 1}`, `POST /products {} -> 201 {"data": {"id": 1}}`
 	for name, c := range map[string]struct {
-		lines, want []string
+		lines, want []string // the recording, and texts that the job file must contain
 	}{
 		"equal numbers of two entities": {
 			[]string{order, product, `PUT /orders/1/products/1.json {"count": 1, "orders": 1, "orderId": 1}`},
@@ -121,7 +123,7 @@ func TestAStepChecksTheKindOfItsRecordedStatus(t *testing.T) {
 	require.NotContains(t, string(recordingOf(t, "GET /a").Text), "checks", "it has had no response")
 }
 
-func TestAShortIDInALocationIsProvided(t *testing.T) {
+func TestAShortIDIsExtractedFromALocationHeader(t *testing.T) {
 	file := recordingOf(t, "POST /orders {} -> 201 | Location: /orders/7", "GET /orders/7")
 	require.Contains(t, string(file.Text), "order_id: {header: Location, regex: ")
 	require.Contains(t, string(file.Text), "/orders/${order_id}")
@@ -132,6 +134,7 @@ func TestAGeneratedValueWithoutASourceIsMarkedOnce(t *testing.T) {
 	require.Equal(t, 1, strings.Count(string(recordingOf(t, line, line).Text), "looks generated"))
 }
 
+// A step may extract at most 64 values from its response.
 func TestAStepProvidesNoMoreValuesThanItMay(t *testing.T) {
 	var members []string
 	for i := range 70 {
@@ -142,6 +145,7 @@ func TestAStepProvidesNoMoreValuesThanItMay(t *testing.T) {
 	require.Equal(t, 64, strings.Count(string(file.Text), "{json: "))
 }
 
+// In the table, "@" stands for the secret, and "@@" for the secret followed by "@".
 func TestSecretsAreLeftOut(t *testing.T) {
 	const secret = "S3cret-of-Ann"
 	for line, want := range map[string]string{

@@ -11,20 +11,21 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
-// responseValue is a value that a response of a recording has, such as a token, for the requests after it.
+// responseValue is a value in a recorded response, such as a token, that later requests may repeat.
 type responseValue struct {
 	offer
-	step int
+	step int    // the index of the step that got the response
 	used string // the name of the placeholder; empty until a request uses the value
 }
 
 // reference is an ID with the kind of thing that it identifies: a user, an order and a product may all have the ID 1.
 type reference struct{ entity, value string }
 
-// responses finds the values that responses give, where later requests repeat them.
+// responses collects the values in recorded responses, and finds where later requests repeat them.
 type responses struct {
-	given []*responseValue
-	// distinct has the values that can come only from their response, wherever a request has them.
+	given []*responseValue // all kept values, in the order of their responses
+	// distinct has the values that are so distinctive that any later occurrence in a request must come from their
+	// response.
 	distinct map[string]*responseValue
 	// tokens has shorter or plainer values, which match only in a request's credentials.
 	tokens map[string]*responseValue
@@ -32,8 +33,8 @@ type responses struct {
 	// before any response.
 	ids      map[reference]*responseValue
 	sent     strings.Builder // The requests so far. A value that they had does not come from a response.
-	names    map[string]bool
-	provided map[int]int // the number of used values, by step
+	names    map[string]bool // the names of placeholders that are taken
+	provided map[int]int     // the number of used values, by step
 }
 
 func newResponses() *responses {
@@ -62,7 +63,7 @@ func (rs *responses) find(f field) *responseValue {
 	return rs.ids[id]
 }
 
-// gave reports whether a response had a credential.
+// gave reports whether a value was in a response, as a distinctive value or a token.
 func (rs *responses) gave(value string) bool {
 	return rs.distinct[value] != nil || rs.tokens[value] != nil
 }
@@ -81,7 +82,8 @@ func (rs *responses) resembling(f field) *responseValue {
 	return nil
 }
 
-// placeholder returns what stands for a value, or false if its step cannot provide one more.
+// placeholder returns the ${name} that stands for a value, or false if its step already provides the maximum number of
+// values.
 func (rs *responses) placeholder(v *responseValue) (string, bool) {
 	if v.used == "" {
 		if rs.provided[v.step] == load.MaxProvides {
@@ -103,7 +105,7 @@ func (rs *responses) placeholder(v *responseValue) (string, bool) {
 	return "${" + v.used + "}", true
 }
 
-// repeated returns the values that are replaced wherever they are.
+// repeated returns a substitution for each distinctive value, which is replaced wherever it occurs.
 func (rs *responses) repeated() (all []substitution) {
 	for _, v := range rs.given {
 		if rs.distinct[v.value] == v {
@@ -122,7 +124,7 @@ func (rs *responses) read(step int, e *entry) {
 		fmt.Fprintln(&rs.sent, f.value)
 	}
 	for _, o := range offersOf(e, resource) {
-		// A database may give the ID of what was deleted to what is created next.
+		// A database may reuse the ID of a deleted record, so an ID in the response to a creation replaces an equal ID.
 		isNew := e.creates() && entityOf(o.name, o.parent) == entityOf("", resource) &&
 			!slices.Contains(strings.Split(address, "/"), o.value)
 		rs.add(&responseValue{offer: o, step: step}, isNew)

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/jobspec"
 )
 
-// entities returns n schemas, each made of the references to all others by a template.
+// entities returns the components of an OpenAPI document with n schemas, S0 to Sn-1. The function schema builds each
+// schema from the references to all other schemas.
 func entities(n int, schema func(refs []string) string) string {
 	var out strings.Builder
 	out.WriteString("components: {schemas: {")
@@ -50,7 +51,7 @@ func TestSchemasExpandWithinLimits(t *testing.T) {
 	}
 }
 
-func TestBodiesBeyondTheLimitsLeaveTheOtherOperations(t *testing.T) {
+func TestABodyBeyondTheLimitsDoesNotAffectOtherOperations(t *testing.T) {
 	var fields []string
 	for i := range 4096 {
 		fields = append(fields, fmt.Sprint("field", i))
@@ -95,6 +96,7 @@ func TestInputOverALimitIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "the variable v makes a text longer than 1 MiB")
 }
 
+// If a conversion is given a target URL, every request of the job goes there, whichever hosts the input names.
 func TestNoRequestBypassesTheTarget(t *testing.T) {
 	const target = "http://127.0.0.1:7000"
 	for name, convert := range map[string]func() (*File, error){

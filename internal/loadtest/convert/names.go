@@ -16,6 +16,7 @@ const maxNameLength = 48
 // names derives unique names for steps and workflows from their URL paths.
 type names map[string]bool
 
+// of returns a name for a URL path that is not yet in n, and adds it to n.
 func (n names) of(path string) string {
 	path, _, _ = strings.Cut(redact.New().Hide(path), "?")
 	base := strings.Trim(notInName.ReplaceAllString(path, "-"), "-")
@@ -31,7 +32,8 @@ func (n names) of(path string) string {
 	return name
 }
 
-// setName derives the name of a request from a title. If the name loses part of the title, a comment has the title.
+// setName derives the name of a request from a title. If the name loses part of the title, the job file gets a comment
+// with the whole title.
 func (r *request) setName(known names, title string) {
 	r.name = known.of(title)
 	if len(title) > maxNameLength || strings.ContainsFunc(title, func(c rune) bool { return c > '~' || c == '?' }) {
@@ -49,12 +51,12 @@ var notInEnv = regexp.MustCompile(`[^A-Za-z0-9_]+`)
 
 // envNames assigns a distinct environment variable to each thing that the user must supply.
 type envNames struct {
-	byID  map[string]string
+	byID  map[string]string // the variable of each thing, by the caller's ID for that thing
 	taken map[string]bool
 	all   []string // the variables that must be set, in the order of their first use
 }
 
-// of returns the variable for an id, which the user must set.
+// of is like reserve, and also adds the variable to the variables that the user must set.
 func (e *envNames) of(id, wanted string) string {
 	name := e.reserve(id, wanted)
 	if !slices.Contains(e.all, name) {

@@ -31,8 +31,8 @@ type node struct {
 	children []*node
 	byKey    map[string]*node // built on demand for large objects
 
-	read   bool // the node is converted, or named in a comment
-	opened bool // each child must be read by itself
+	read   bool // the node is converted, or named in a comment of the generated job file
+	opened bool // the node is read only as a container: each of its children must be read separately
 }
 
 func (n *node) is(k kind) bool { return n != nil && n.kind == k }

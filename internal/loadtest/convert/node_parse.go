@@ -12,7 +12,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// Limits of a description or collection, with all files that it refers to.
+// Limits of one input to convert, such as an OpenAPI description or a Postman collection, with all files that it refers
+// to.
 const (
 	maxInputBytes  = 64 << 20
 	maxInputValues = 2_000_000 // with the aliases of YAML expanded

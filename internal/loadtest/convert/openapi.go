@@ -16,8 +16,8 @@ import (
 const defaultTarget = "http://127.0.0.1:8080"
 
 // OpenAPI converts the description of an API, version 2.0 (Swagger) to 3.1, in YAML or JSON. The job sends its
-// operations in turn. path is the path of the description, which may refer to files beside it. All requests go to the
-// target, or to this machine.
+// operations in turn. path is the path of the description, which may refer to files beside it. All requests go to
+// target, or to defaultTarget if target is empty.
 func OpenAPI(data []byte, path, target string) (*File, error) {
 	a, err := readOpenAPI(data, path)
 	if err != nil {
@@ -104,7 +104,7 @@ func (a *api) addOperations(j *job) {
 			}
 			if len(j.requests) == jobspec.MaxWorkflows {
 				j.leaveOut(strings.ToUpper(method) + " " + path.key)
-				operation.take()
+				operation.take() // marks it as read, so that its fields are not reported as unconverted
 				item.peek("parameters").take()
 				continue
 			}
@@ -147,7 +147,7 @@ func (a *api) convert(r *request, path string, item, operation *node) {
 	r.noteUnread(operation, a.harmless)
 }
 
-// firstItem opens a list of alternatives and returns the first one.
+// firstItem returns the first item of a list of alternatives, or nil.
 func firstItem(list *node) *node {
 	if items := list.items(); len(items) > 0 {
 		return items[0]
@@ -202,7 +202,7 @@ var openAPIAnnotations = []string{
 }
 
 // harmless returns a label, such as "alternative servers", for an unconverted OpenAPI field that cannot change any
-// request. It returns "" for any other field. See classifier.
+// request. It returns "" for any other field. It has the type classifier.
 func (a *api) harmless(n *node) string {
 	parent := n.parent
 	sections := []string{"components", "definitions", "parameters", "securityDefinitions"}

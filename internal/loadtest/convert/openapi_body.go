@@ -29,7 +29,8 @@ func preference(mediaType string) int {
 	return slices.Index([]bool{t == typeJSON, isJSON(t), t == typeForm, t == typeMultipart, true}, true)
 }
 
-// addBody adds a request body of OpenAPI 3, even if it is optional.
+// addBody converts a request body of OpenAPI 3, even if it is optional, and adds it to r. Here and below, node.take
+// marks a part of the API description as handled, and request.note tells the user what was not converted.
 func (a *api) addBody(r *request, body *node) {
 	content := body.field("content").fields()
 	if len(content) == 0 {
@@ -60,7 +61,7 @@ func (a *api) addBody(r *request, body *node) {
 	f.finish(r)
 }
 
-// addDocument adds a body that is no form.
+// addDocument adds a body that is not a form. want has the schemas and examples from which the body is generated.
 func (a *api) addDocument(r *request, mediaType string, want goal) {
 	all := a.flatten(want.schemas)
 	examples := slices.Concat(want.examples, examplesOf(all))

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// message is a request while its URL and cookies are collected.
+// message is a request under construction, whose URL and cookies are still being collected from OpenAPI parameters.
 type message struct {
 	*request
 	path           string
@@ -26,6 +26,7 @@ func joinPairs(pairs []pair, separator string) string {
 	return strings.Join(texts, separator)
 }
 
+// finish builds the request's URL and Cookie header from the collected parts.
 func (m *message) finish(at server) {
 	m.origin, m.url = at.origin, literal(at.path)+m.path
 	for _, found := range inBraces.FindAllStringIndex(m.url, -1) {
@@ -66,6 +67,8 @@ func (a *api) parameters(item, operation *node) (all []*node) {
 	return all
 }
 
+// addParameter adds the parameter p to m, or notes in the job file why it cannot. node.take marks a part of the
+// description as handled.
 func (a *api) addParameter(m *message, p *node) {
 	in, name := p.peekText("in"), p.peekText("name")
 	what := "the parameter " + name
@@ -108,6 +111,7 @@ func (a *api) addParameter(m *message, p *node) {
 	}
 }
 
+// parameterValue generates a value for the parameter p, and returns it with its style. what names p in notes.
 func (a *api) parameterValue(r *request, what string, p *node) (*value, style) {
 	s := style{name: "simple"}
 	if in := p.peekText("in"); in == "query" || in == "cookie" {
@@ -125,7 +129,7 @@ func (a *api) parameterValue(r *request, what string, p *node) (*value, style) {
 	return a.generate(r, what, a.goalOf(source)), s
 }
 
-// goalOf returns the schema and the examples of a parameter or media type.
+// goalOf returns what a generated value is based on: the schema and the examples of a parameter or media type.
 func (a *api) goalOf(n *node) (want goal) {
 	if schema := n.field("schema"); schema != nil {
 		want.schemas = []*node{schema}
@@ -145,11 +149,12 @@ func (a *api) goalOf(n *node) (want goal) {
 // style says how a value is written as a parameter or form field: see "Style Values" in the specification.
 type style struct {
 	name      string
-	explode   bool
+	explode   bool   // items of an array or object become separate parameters
 	delimiter string // between items that are not exploded, if it is no comma
 	asJSON    bool
 }
 
+// styleOf returns the style that n declares. usual is the name of the default style.
 func styleOf(usual string, n *node) style {
 	s := style{name: cmp.Or(n.field("style").text(), usual)}
 	s.explode = s.name == "form"

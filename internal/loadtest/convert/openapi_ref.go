@@ -10,15 +10,15 @@ import (
 	"strings"
 )
 
-// files holds the files of a description, and resolves its references. It follows only the references that a request
-// needs.
+// files holds the files of an OpenAPI description, and resolves its references ($ref). It follows only the references
+// that a request needs.
 type files struct {
 	parser
-	main    string  // path of the first file
-	roots   []*node // in the order in which they were read
-	targets map[*node]*node
-	passed  map[*node]bool // nodes on the path to a reference's target, such as a file with many schemas
-	err     error          // the first error; the conversion continues as if the reference were missing
+	main    string          // path of the first file
+	roots   []*node         // in the order in which they were read
+	targets map[*node]*node // the target of each $ref field that was followed
+	passed  map[*node]bool  // nodes on the path to a reference's target, such as a file with many schemas
+	err     error           // the first error; the conversion continues as if the reference were missing
 }
 
 func (f *files) fail(err error) {
@@ -53,6 +53,7 @@ func (f *files) follow(ref *node) *node {
 	return target
 }
 
+// fromPointer unescapes a token of a JSON pointer.
 var fromPointer = strings.NewReplacer("~1", "/", "~0", "~")
 
 func (f *files) find(ref *node) (*node, error) {
@@ -84,7 +85,7 @@ func (f *files) find(ref *node) (*node, error) {
 	return n, nil
 }
 
-// file returns the root of a file that another file names.
+// file returns the root node of the file that a reference names. from is the root of the file with the reference.
 func (f *files) file(from *node, name string) (*node, error) {
 	if name == "" {
 		return from, nil

@@ -14,7 +14,7 @@ func (a *api) authorize(m *message, operation *node) {
 		if !a.isSwagger {
 			schemes = a.root.field("components").field("securitySchemes")
 		}
-		name := needed.take().key // the user's token determines the scopes
+		name := needed.take().key // take marks the list of scopes as handled: the user's token determines them
 		scheme := a.files.resolve(schemes.field(name))
 		if problem := a.addCredentials(m, name, scheme); problem != "" {
 			scheme.take()
@@ -38,7 +38,8 @@ func (a *api) addCredentials(m *message, name string, scheme *node) (problem str
 	if slices.Contains(m.credentials, parameterID(in, key)) {
 		return "because another one sets " + key
 	}
-	// The first scheme of a kind has the plain name, such as API_KEY; the others have a number after it.
+	// secret returns the placeholder for a scheme's secret. The first scheme of a kind gets the usual name, such as
+	// API_KEY; later schemes get a number after it.
 	secret := func(usual string) string {
 		env := a.secrets.reserve(usual+" "+name, usual)
 		if use := env + " for " + name; !slices.Contains(a.secretUses, use) {

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// The same API in each version, as people write and export them.
+// descriptions has the same API in each version of OpenAPI, as people write and export it.
 var descriptions = map[string]string{
 	"2.0": `swagger: "2.0"
 info: {title: Shop, version: "1"}
@@ -72,7 +72,7 @@ components:
 `,
 }
 
-func TestOperationsOfAnAPITakeTurns(t *testing.T) {
+func TestEachOperationOfAnAPIBecomesAWorkflow(t *testing.T) {
 	t.Setenv("API_KEY", "k")
 	versions := maps.Clone(descriptions)
 	versions["3.1"] = strings.NewReplacer("3.0.3", "3.1.0", "example: 7", "examples: [7]",
@@ -153,7 +153,8 @@ func TestADescriptionMayHaveSeveralFiles(t *testing.T) {
 	}
 }
 
-// describe converts a description whose only operation is POST /a, or POST /a/{p} if it has a parameter there.
+// describe converts a description whose only operation is POST /a, or POST /a/{p} if it has a parameter there. more is
+// further YAML for the top level.
 func describe(version, operation, more string) (*File, error) {
 	key, path := "openapi", "/a"
 	if version == "2.0" {
@@ -203,6 +204,7 @@ func TestOperationsAreConvertedOrNamedInAComment(t *testing.T) {
   Pet: {oneOf: [$ref: '#/components/schemas/Cat'], discriminator: {propertyName: kind, mapping: {cat: Cat}}}}}`
 		order = "{$ref: '#/components/schemas/Order'}"
 	)
+	// want is the request that the job sends, and note is a part of the expected comment in the job file.
 	for _, c := range []struct{ version, operation, more, want, note string }{
 		{"2.0", ids + "}]", "", "POST /a?p=3,4", ""},
 		{"2.0", ids + ", collectionFormat: multi}]", "", "POST /a?p=3&p=4", ""},

@@ -18,13 +18,13 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// object is a part of a generated description.
+// object is a JSON object in a generated OpenAPI description.
 type object = map[string]any
 
-// describer generates descriptions. Some of their schemas contradict themselves or their examples.
+// describer generates OpenAPI descriptions. Some of their schemas contradict themselves or their examples.
 type describer struct {
 	*rapid.T
-	modern bool // version 3.1
+	modern bool // OpenAPI 3.1 instead of 3.0
 }
 
 func pick[T any](d describer, from ...T) T { return rapid.SampledFrom(from).Draw(d.T, "choice") }

@@ -14,9 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// Postman converts a collection of version 2.0 or 2.1 to the requests that Postman's runtime sends. If scripts pass
-// values of responses on, such as the token of a login, the requests are steps of one user; otherwise they take turns.
-// With a target, all requests go there.
+// Postman converts a collection of version 2.0 or 2.1 to a job file with the requests that Postman would send. If
+// scripts pass values of responses on, such as the token of a login, the requests are steps of one user; otherwise each
+// is a workflow, and they share the rate. With a target, all requests go there.
 func Postman(data []byte, target string) (*File, error) {
 	root, err := new(parser).parse(data, false)
 	if errors.Is(err, errTooLarge) {
@@ -49,21 +49,23 @@ func Postman(data []byte, target string) (*File, error) {
 	return p.job.file(target)
 }
 
-// postman is a collection while it is converted.
+// postman is a collection while it is converted. The methods of its nodes (its JSON values) mark what they read, so
+// that unconverted fields can be reported: take marks a whole node, and peek reads without marking.
 type postman struct {
 	job          job
-	names        names
-	scope        *scope
+	names        names  // the names that requests already have
+	scope        *scope // the collection's variables
 	hasTarget    bool
 	firstProblem error // why the first omitted request was left out
 }
 
-// inherited is what an item takes over from the folders around it.
+// inherited is what an item (a request or a folder) inherits from the folders around it.
 type inherited struct {
 	auth        *node
 	alwaysSends bool // disableBodyPruning: a GET has its body, too
 }
 
+// in returns the settings that apply within an item, whose own authentication is auth.
 func (from inherited) in(item, auth *node) inherited {
 	switch auth.peekText("type") {
 	case "":
@@ -78,6 +80,7 @@ func (from inherited) in(item, auth *node) inherited {
 	return from
 }
 
+// finish sets the job's notes, rate and target once all requests are converted.
 func (p *postman) finish() {
 	j := &p.job
 	j.notes = append(j.notes, p.scope.notes()...)
@@ -95,7 +98,8 @@ func (p *postman) finish() {
 	}
 }
 
-// needsIteration reports whether a text has a placeholder that is neither an environment variable nor a secret.
+// needsIteration reports whether a text has a placeholder whose value is known only during an iteration: it is neither
+// an environment variable nor a secret.
 func needsIteration(text string) bool {
 	return strings.Count(text, "${") > strings.Count(text, "${env.")+strings.Count(text, "${secrets.")
 }
@@ -183,7 +187,7 @@ func (p *postman) addHeaders(r *request, headers *node) {
 func enabled(list *node) (items []*node) {
 	for _, item := range list.items() {
 		if item.is(kindObject) && !isDisabled(item) {
-			item.field("disabled").isTrue()
+			item.field("disabled").isTrue() // marks the field as read
 			items = append(items, item)
 		}
 	}

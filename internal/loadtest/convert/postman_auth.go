@@ -35,7 +35,8 @@ func (p *postman) authorize(r *request, auth *node) {
 		if settings.peek("headerPrefix") != nil || entries["headerPrefix"] != nil {
 			prefix = strings.TrimSpace(setting("headerPrefix"))
 		}
-		token := cmp.Or(setting("accessToken"), "{{TOKEN}}") // Postman's editor gets it, and exports may lack it
+		// The Postman app fetches the token, so an exported file may lack it.
+		token := cmp.Or(setting("accessToken"), "{{TOKEN}}")
 		switch place := cmp.Or(setting("addTokenTo"), "header"); {
 		case strings.EqualFold(setting("tokenType"), "mac"), place != "header" && place != "queryParams":
 			r.note("not taken over: an OAuth 2.0 token that is no bearer token in a header or the query")

@@ -7,11 +7,14 @@ import (
 	"strings"
 )
 
+// addBody converts the body of a Postman request, and sets it in r. from has the settings of the enclosing folders.
+//
+// Fields of the input that were never read are reported to the user. The method take marks a field as read.
 func (p *postman) addBody(r *request, body *node, from inherited) {
 	if !body.is(kindObject) || isDisabled(body) {
 		return
 	}
-	body.field("disabled").isTrue()
+	body.field("disabled").isTrue() // marks the field as read
 	mode := body.field("mode").text()
 	content := body.field(mode)
 	if content == nil || len(content.children) == 0 && content.scalar == "" {

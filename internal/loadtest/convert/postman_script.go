@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// scriptOf returns the source of an event's script.
+// scriptOf returns the JavaScript source of an event in a Postman collection, such as "prerequest" or "test".
 func scriptOf(event *node) string {
 	event.field("listen").take()
 	script := event.field("script")
@@ -42,7 +42,8 @@ func (p *postman) addScript(r *request, event, source string) {
 	}
 }
 
-// Building blocks of the regular expressions that match statements. A statement has spaces only between two words.
+// Building blocks of the regular expressions that match statements. The function statements has removed all spaces,
+// except between two words.
 const (
 	jsString = `(?:"[^"\\]*"|'[^'\\]*')`
 	jsName   = `[A-Za-z_$][\w$]*`
@@ -53,20 +54,23 @@ const (
 var (
 	jsToken = regexp.MustCompile(`(?s)//[^\n]*|/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|` +
 		"`(?:[^`\\\\]|\\\\.)*`" + `|[\w$]+|\n|\S`)
+	// anySetter finds a call that sets a Postman variable, and setter matches a statement that is such a call.
 	anySetter   = regexp.MustCompile(jsSetter)
 	setter      = regexp.MustCompile(`^` + jsSetter + `,(.+)\)$`)
 	declaration = regexp.MustCompile(`^(?:(?:var|let|const) )?(` + jsName + `)=(.+)$`)
 	opensTest   = regexp.MustCompile(`^pm\.test\(` + jsString + `,(?:function\(\)|\(\)=>)\{$`)
 	onlyReads   = regexp.MustCompile(`^(?:pm\.expect\(|console\.log\(|tests\[)`)
-	controls    = regexp.MustCompile(`^(?:if|else|for|while|do)\b`)
-	leaves      = regexp.MustCompile(`\b(?:return|throw)\b`)
-	ofHeader    = regexp.MustCompile(
+	// controls matches a statement of control flow, and leaves a statement that may end the script early.
+	controls = regexp.MustCompile(`^(?:if|else|for|while|do)\b`)
+	leaves   = regexp.MustCompile(`\b(?:return|throw)\b`)
+	// ofHeader and ofJSON match expressions that read a header and a part of the JSON body of the response.
+	ofHeader = regexp.MustCompile(
 		`^(?:pm\.response\.headers\.get|postman\.getResponseHeader)\((` + jsString + `)\)$`)
 	ofJSON = regexp.MustCompile(
 		`^(pm\.response\.json\(\)|JSON\.parse\((?:responseBody|pm\.response\.text\(\))\)|` +
 			jsName + `)((?:\.` + jsName + `|\[(?:\d+|` + jsString + `)\])*)$`)
 	accessor  = regexp.MustCompile(`\.(` + jsName + `)|\[(\d+)\]|\[(` + jsString + `)\]`)
-	toPointer = strings.NewReplacer("~", "~0", "/", "~1")
+	toPointer = strings.NewReplacer("~", "~0", "/", "~1") // escapes a name for a JSON pointer
 )
 
 func unquoted(jsLiteral string) string { return jsLiteral[1 : len(jsLiteral)-1] }
@@ -128,11 +132,13 @@ type script struct {
 	provides []setting         // the Postman variables that the script sets, each with the source of its value
 }
 
-// readScript returns what a script provides, and the statements that are not converted.
+// readScript returns the variables that a script sets from the response, and the statements that are not converted.
 func readScript(source string) (provides []setting, rest []string) {
 	s := script{pointers: map[string]string{}}
 	var outer []map[string]string // the pointers outside of each block
 	conditional := 0              // the number of open blocks that may not run
+	// guarded says that the statement is the body of an if or a loop without braces. mayHaveLeft says that an earlier
+	// statement may have returned or thrown.
 	guarded, mayHaveLeft := false, false
 	for _, statement := range statements(source) {
 		certain := conditional == 0 && !guarded && !mayHaveLeft
@@ -208,7 +214,7 @@ func (s *script) pointer(expression string) (pointer string, known bool) {
 		if name == "" {
 			name = unquoted(step[3])
 		}
-		if name == "length" || len(pointer) > load.MaxCheck { // a length may be that of a list
+		if name == "length" || len(pointer) > load.MaxCheck { // .length may be the length of a list, and not a field
 			return "", false
 		}
 		pointer += "/" + toPointer.Replace(name)

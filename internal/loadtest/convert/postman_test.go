@@ -96,6 +96,8 @@ func convertItem(request, item, collection string) (*File, error) {
 	return Postman([]byte(`{`+collection+`"item": [{`+item+`"name": "a", "request": {`+request+`}}]}`), "")
 }
 
+// request and item are fields of a collection. want is what Postman's runtime sends for them, and note is a part of the
+// comment that the job file must have.
 func TestRequestsMatchPostmansRuntime(t *testing.T) {
 	const (
 		variables = `"variable": [{"key": "n", "value": 42}, {"key": "empty", "value": ""},
@@ -139,7 +141,9 @@ func TestRequestsMatchPostmansRuntime(t *testing.T) {
 	}
 }
 
-func TestOnlyCertainStatementsOfAScriptAreConverted(t *testing.T) {
+// A script is converted only if it unconditionally sets a variable to a value of the response. The table has the source
+// of that value, or "" if nothing is converted.
+func TestOnlyUnambiguousStatementsOfAScriptAreConverted(t *testing.T) {
 	const read, set = "const d = pm.response.json()\n", "pm.environment.set('t', d.token)"
 	for script, want := range map[string]string{
 		read + set: "json: /token",

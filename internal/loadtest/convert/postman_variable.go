@@ -19,16 +19,16 @@ const (
 	maxEnvVariables  = 1000
 )
 
-// scope resolves the variables of a collection.
+// scope resolves the variables of a Postman collection.
 type scope struct {
 	defined  map[string]*node  // variables that the collection defines
 	provided map[string]string // variables that scripts have set so far, with their names in the job
-	values   names             // makes those names unique
+	values   names             // makes the names in provided unique
 	required envNames          // the environment variables that stand for Postman's variables
 	empty    []string          // environment variables that may override empty variables of the collection
 	unknown  []string          // dynamic variables without an equivalent, in the current request
-	written  int
-	err      error // the first error; nothing is expanded after it
+	written  int               // bytes that expansion has produced; see maxExpandedTotal
+	err      error             // the first error; nothing is expanded after it
 }
 
 func newScope(variables *node) *scope {
@@ -38,8 +38,8 @@ func newScope(variables *node) *scope {
 	}
 }
 
-// byKey indexes the enabled entries of a list, without marking them as read. Version 2.0 of the collection format has
-// an id instead of a key.
+// byKey indexes the enabled entries of a list. It does not mark them as read, so they can still be reported as not
+// converted. Version 2.0 of the collection format has an id instead of a key.
 func byKey(list *node) map[string]*node {
 	entries := map[string]*node{}
 	for _, entry := range list.items() {
@@ -50,7 +50,7 @@ func byKey(list *node) map[string]*node {
 	return entries
 }
 
-// valueOfEntry reads an entry that byKey has found.
+// valueOfEntry returns the value of an entry that byKey has found, and marks its fields as read.
 func valueOfEntry(entry *node) string {
 	entry.field("key").take()
 	entry.field("disabled").isTrue()
@@ -93,7 +93,8 @@ func (s *scope) expand(text string) string {
 	return text
 }
 
-// fill converts a text from Postman's syntax to the syntax of the job file.
+// fill converts a text from Postman's syntax to the syntax of the job file. at is the part of the request that has the
+// text.
 func (s *scope) fill(text string, at place) string {
 	return s.placeholders(s.expand(text), at, literal)
 }
@@ -119,8 +120,8 @@ var dynamicVariables = map[string]string{
 	"$randomEmail": "user-${counter}@example.com", "$randomExampleEmail": "user-${counter}@example.com",
 }
 
-// namesSecret reports whether the name of a variable suggests a secret. The value is not known, so any name for a key
-// counts as a secret.
+// namesSecret reports whether the name of a variable suggests a secret. The value is not known, so any name that ends
+// in "key" counts as a secret.
 func namesSecret(name string) bool {
 	return redact.IsSecretHeader(name) || strings.HasSuffix(strings.ToLower(name), "key")
 }
@@ -164,12 +165,13 @@ func (s *scope) provide(name string) string {
 
 func valueName(name string) string { return notInName.ReplaceAllString(name, "_") }
 
-// takeUnknown returns the variables that were left as they are since the last call.
+// takeUnknown returns the variables that could not be converted since the last call.
 func (s *scope) takeUnknown() (unknown []string) {
 	unknown, s.unknown = s.unknown, nil
 	return unknown
 }
 
+// notes returns what the user must be told about environment variables.
 func (s *scope) notes() (notes []string) {
 	if len(s.required.all) > 0 {
 		notes = append(notes, "Set these environment variables, which were variables of Postman: "+

@@ -88,8 +88,8 @@ func (r *Recorder) URL() string {
 // origin returns the scheme and host of the service.
 func (r *Recorder) origin() string { return r.target.Scheme + "://" + r.target.Host }
 
-// Record forwards requests until ctx ends, and returns their job file. It then waits a moment for the last responses,
-// unless stopNow has ended, too.
+// Record forwards requests until ctx ends. It then waits a moment for the last responses, unless stopNow has ended too,
+// and returns the job file for the recorded requests.
 func (r *Recorder) Record(ctx, stopNow context.Context) (*File, error) {
 	transport := newTransport()
 	defer transport.CloseIdleConnections()
@@ -126,6 +126,7 @@ const (
 	forStream  = "for WebSocket connections or streams of events"
 )
 
+// beyondSteps is the reason for leaving out the requests that exceed the maximum number of steps.
 var beyondSteps = fmt.Sprintf("after the first %d, which are all that a workflow can have", load.MaxSteps)
 
 // leaveOut counts a request that does not become a step.

@@ -35,7 +35,8 @@ func (p proxy) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	}
 	var e entry
 	e.Started.Time = time.Now()
-	// One byte more than fits shows that a body is too long. The rest of it is forwarded without being kept.
+	// Reading one byte more than the limit shows whether a body is too long. The rest of it is forwarded without being
+	// kept.
 	body, err := io.ReadAll(io.LimitReader(in.Body, maxRecordedBodies+1))
 	if err != nil {
 		http.Error(w, "windtunnel: "+err.Error(), http.StatusBadRequest)
@@ -43,7 +44,7 @@ func (p proxy) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	}
 	e.Request.PostData.Text = string(body)
 	in.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body), in.Body))
-	own := "http://" + in.Host
+	own := "http://" + in.Host // the proxy's origin, as the client sees it
 	forwarder := httputil.ReverseProxy{
 		Transport: p.transport, ErrorLog: log.New(io.Discard, "", 0),
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -56,6 +57,8 @@ func (p proxy) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 			}
 		},
 		ModifyResponse: func(response *http.Response) error {
+			// A service whose base URL is the proxy's address redirects each request that has another Host header. To
+			// end that loop, the proxy forwards the client's Host from now on.
 			isDetour := redirectsToItself(in, response) && response.Request.Host != in.Host
 			if isDetour {
 				p.keepHost.Store(true)
@@ -80,8 +83,8 @@ func (p proxy) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 // via identifies this proxy in the requests that it forwards.
 func (p proxy) via() string { return "1.1 " + p.listener.Addr().String() + " (windtunnel)" }
 
-// refusal returns why a request is not forwarded, or the status 0. A page of another site that resolves its own name
-// to this machine must not reach the service.
+// refusal returns why a request is not forwarded, or the status 0. It prevents DNS rebinding: a page of another site
+// that resolves its own name to this machine must not reach the service.
 func (p proxy) refusal(in *http.Request) (status int, reason string) {
 	name := (&url.URL{Host: in.Host}).Hostname()
 	isLocal := net.ParseIP(name).IsLoopback() || name == "localhost" || strings.HasSuffix(name, ".localhost")
@@ -115,7 +118,8 @@ func (p proxy) rewriteRequest(r *httputil.ProxyRequest, own string) {
 	}
 }
 
-// redirectsToItself reports whether a service sends the client to the URL of the proxy that it has just asked for.
+// redirectsToItself reports whether a service redirects the client to the same URL of the proxy that the client has
+// just requested.
 func redirectsToItself(in *http.Request, response *http.Response) bool {
 	return in.Method == http.MethodGet && response.StatusCode/100 == 3 && !in.URL.IsAbs() &&
 		response.Header.Get("Location") == "http://"+in.Host+in.URL.RequestURI()

@@ -42,7 +42,8 @@ func serve(t *testing.T, handler http.HandlerFunc) string {
 	return server.URL
 }
 
-// exchange sends a request as it is written, up to its last header, to a recorder.
+// exchange sends a raw request to a recorder, and returns the response. head has the method and the target in its first
+// line, and then one header per line.
 func exchange(t *testing.T, r *Recorder, head, body string) *http.Response {
 	conn, err := net.Dial("tcp", r.listener.Addr().String())
 	require.NoError(t, err)
@@ -114,6 +115,7 @@ func TestAProxyOfItselfDoesNotLoop(t *testing.T) {
 }
 
 func TestMistakesAreRefusedBeforeARecording(t *testing.T) {
+	// Each case has the service's URL, the address to listen on, the target option, and a part of the expected error.
 	for _, c := range [][4]string{
 		{"127.0.0.1:80", "", "", "starts with http://"},
 		{"http://ann:pw@127.0.0.1", "", "", "let the client send them"},

@@ -18,12 +18,12 @@ type request struct {
 	headers      []load.Header
 	settings     []setting // further keys under http, in their order
 	parts        []part    // the fields of the setting "form" or "multipart"
-	notes        []string
+	notes        []string  // comments for the job file
 	pause        time.Duration
-	status       string // the statuses that are expected, in YAML; "": any under 400
-	weight       int
-	data         string // name of the data file
-	provides     []setting
+	status       string    // the statuses that are expected, in YAML; "": any under 400
+	weight       int       // the request's relative frequency; written only if above 1
+	data         string    // name of the data file
+	provides     []setting // the values that later steps take from the response
 }
 
 // setting is a key with its value in YAML.
@@ -54,7 +54,7 @@ func (r *request) note(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf(format, args...))
 }
 
-// ownHeaders are set by the connection, or follow from the request.
+// ownHeaders are the headers that the HTTP client sets itself, so a job file must not have them.
 var ownHeaders = []string{
 	"Content-Length", "Transfer-Encoding", "Trailer", "Connection", "Upgrade", "Keep-Alive", "Proxy-Connection", "TE",
 }

@@ -8,8 +8,9 @@ import (
 	"unicode/utf8"
 )
 
-// fit says whether a value is valid for a schema. A validator library cannot answer that here: a value with
-// placeholders stands for many, and the work must be bounded. The tests compare the results with kin-openapi.
+// fit says whether a value is valid for a JSON schema. A validator library cannot answer that here: a value with
+// placeholders, such as ${uuid()}, stands for many values, and the work must be bounded. The tests compare the results
+// with kin-openapi.
 type fit int
 
 const (
@@ -33,6 +34,7 @@ type verdict struct {
 
 var valid = verdict{fit: fitAlways}
 
+// and returns the worse of two verdicts.
 func (v verdict) and(other verdict) verdict {
 	if other.fit < v.fit {
 		return other
@@ -69,7 +71,7 @@ type application struct {
 // check validates a value against a schema.
 func (g *generator) check(schema *node, v *value) verdict {
 	switch {
-	case schema == nil || g.checking[application{schema, v}]: // a subtype refers to the oneOf that lists it
+	case schema == nil || g.checking[application{schema, v}]: // a cycle: a subtype refers to the oneOf that lists it
 		return valid
 	case !g.spend(1 + len(schema.children)):
 		return verdict{fitUnknown, schema}
@@ -156,6 +158,7 @@ func (g *generator) checkKeyword(schema, k *node, v *value) verdict {
 	return valid
 }
 
+// checkChoice checks a value against the alternatives of an anyOf or a oneOf.
 func (g *generator) checkChoice(k *node, v *value) fit {
 	var count [fitAlways + 1]int
 	for _, alternative := range k.children {
@@ -223,7 +226,7 @@ func atExtremes(v *value, holds func(text string) bool) fit {
 func checkNumber(schema, k *node, v *value) fit {
 	limit := exact(k.scalar)
 	if limit == nil {
-		return fitAlways // not about numbers, or a flag of minimum or maximum
+		return fitAlways // k has no number: it is unrelated, or a boolean exclusiveMinimum or exclusiveMaximum
 	}
 	if exact(v.text) == nil {
 		return fitUnknown

@@ -9,29 +9,31 @@ import (
 	"slices"
 )
 
-// Limits of the value of one parameter or body.
+// Limits of the value that is generated for one parameter or request body of an OpenAPI description.
 const (
 	maxValueDepth    = 16
 	maxValueBytes    = 64 << 10
-	maxOptionalDepth = 4       // optional properties are left out below this level,
-	maxOptionalBytes = 2 << 10 // and from higher levels, too, until the value is no larger than this
+	maxOptionalDepth = 4       // optional properties are left out below this level of nesting
+	maxOptionalBytes = 2 << 10 // higher levels lose them, too, until the value is no larger than this
 
-	maxValueSteps = 50_000    // of one attempt; a step is about one keyword or value
-	maxTotalSteps = 5_000_000 // of all values of a description
+	maxValueSteps = 50_000    // the work of one attempt; a step is about one keyword or value
+	maxTotalSteps = 5_000_000 // the work for all values of a description
 )
 
 // generator makes values for schemas. It proposes candidates, examples first, and takes the first one that is valid.
 type generator struct {
 	files          *files
 	refHasSiblings bool // since OpenAPI 3.1, the keywords beside a $ref apply
-	patterns       map[*node]*regexp.Regexp
-	checking       map[application]bool
-	totalSteps     int
+	// patterns caches the compiled pattern keywords.
+	patterns map[*node]*regexp.Regexp
+	// checking has the pairs of a schema and a value that are being checked now.
+	checking   map[application]bool
+	totalSteps int
 
 	// The state of one attempt.
 	steps         int
-	optionalDepth int
-	nextDepth     int       // the highest optionalDepth that would leave out a property of this attempt; -1 if none
+	optionalDepth int       // optional properties are generated above this level of nesting
+	nextDepth     int       // the largest optionalDepth that would leave out a property of this attempt; -1 if none
 	ancestors     [][]*node // the schemas of the values that contain the current one
 }
 
@@ -39,14 +41,14 @@ type generator struct {
 type goal struct {
 	schemas  []*node           // the value must fit all of these schemas
 	examples []*node           // preferred to the schemas' own examples
-	decided  []*node           // the oneOf and anyOf keywords of which an alternative is among the schemas
+	decided  []*node           // the oneOf and anyOf keywords whose chosen alternative is already in schemas
 	tags     map[string]string // the values of discriminator properties
 	unique   bool              // the value must be a constant that differs from every value in others
 	others   []*value
 }
 
 // generate returns a value for a parameter or body, and notes in r what may be wrong with it. It returns nil if there
-// is none within the limits. what names it in comments.
+// is none within the limits. The argument what names the parameter or body in those notes.
 func (g *generator) generate(r *request, what string, want goal) *value {
 	for g.optionalDepth = maxOptionalDepth; g.optionalDepth >= 0; g.optionalDepth = g.nextDepth {
 		if g.totalSteps > maxTotalSteps {
@@ -97,7 +99,7 @@ func (g *generator) spend(steps int) bool {
 // bytesPerStep converts the size of a value to work.
 const bytesPerStep = 8
 
-// copyOf returns a value of the input, or nil if that exceeds the limit.
+// copyOf converts a node of the description to a value. It returns nil if that exceeds the limit of work.
 func (g *generator) copyOf(n *node) *value {
 	if !g.spend(1) || !g.spend(n.size()/bytesPerStep) {
 		return nil

@@ -16,12 +16,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/generate"
 )
 
-// format is a supported value of the keyword format.
+// format is a supported value of the JSON Schema keyword "format".
 type format struct {
 	isNumeric   bool // it applies to numbers, too; gRPC gateways write large ones as strings
 	accepts     func(text string) bool
 	sample      string
-	placeholder string // generates values like the sample
+	placeholder string // a job file expression that generates values like the sample, or ""
 }
 
 var formats = map[string]format{
@@ -71,7 +71,8 @@ func isAddress(hasVersion func(netip.Addr) bool) func(string) bool {
 	}
 }
 
-// check never rules a value out: a server may ignore formats, so oneOf and not cannot rely on them.
+// check reports whether a value has the format. It never returns fitNever: a server may ignore formats, so the keywords
+// "oneOf" and "not" cannot rely on a mismatch.
 func (f format) check(v *value) fit {
 	if f.accepts == nil || v.kind != kindString && (v.kind != kindNumber || !f.isNumeric) {
 		return fitAlways
@@ -117,7 +118,7 @@ func (g *generator) strings(all []*node, variant int) (candidates []*value) {
 	return candidates
 }
 
-// numberRange returns the tightest bounds of the schemas, inclusive or not. A missing one is nil.
+// numberRange returns the tightest bounds of the schemas, inclusive or not. A missing bound is nil.
 func numberRange(all []*node) (low, high *big.Rat) {
 	for _, schema := range all {
 		for _, keyword := range []string{"minimum", "exclusiveMinimum"} {

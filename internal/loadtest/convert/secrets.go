@@ -109,6 +109,7 @@ func (j *job) replaceInValue(name, text string) string {
 	return j.replace(text, redact.FindInValue(name, text))
 }
 
+// encodedSecret matches the placeholder of a secret without "|raw". A job percent-encodes its value in a form.
 var encodedSecret = regexp.MustCompile(`(\$\{secrets\.\w+)\}`)
 
 func (j *job) replaceInBody(r *request, body string) string {
@@ -133,7 +134,7 @@ func editQuoted(value string, edit func(string) string) string {
 	case '\'':
 		text = strings.ReplaceAll(text[1:len(text)-1], "''", "'")
 	case '"':
-		_ = json.Unmarshal([]byte(text), &text) // quote has encoded it.
+		_ = json.Unmarshal([]byte(text), &text) // This cannot fail, because the function quote has encoded the text.
 	}
 	if edited := edit(text); edited != text {
 		return value[:at[2]] + quote(edited) + value[at[3]:]

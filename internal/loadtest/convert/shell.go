@@ -17,14 +17,15 @@ import (
 // variableEnd.
 const variableMark, variableEnd = "\x01", "\x02"
 
+// marked matches an encoded shell variable.
 var marked = regexp.MustCompile(variableMark + "([^" + variableEnd + "]*)" + variableEnd)
 
-// place is where a variable stands in a job.
+// place is the part of a job file in which a variable is used. It decides which placeholder replaces the variable.
 type place int
 
 const (
 	inHeader place = iota // or anywhere else where values are inserted as they are
-	inSecret              // in a value that nobody should see
+	inSecret              // in a password or a token, which results must not show
 	inURL                 // in a URL, where curl does not percent-encode the value
 	inBody
 	inOrigin // in the scheme and host of a URL, or in a setting: no secret is allowed here
@@ -32,7 +33,8 @@ const (
 	inQuery
 )
 
-// variables returns a text with placeholders for variables of the shell.
+// variables converts a text for a job file: it replaces each encoded shell variable by a placeholder, such as
+// ${env.NAME}.
 func variables(text string, at place) string {
 	return marked.ReplaceAllStringFunc(literal(text), func(found string) string {
 		name := strings.Trim(found, variableMark+variableEnd)
@@ -46,7 +48,8 @@ func variables(text string, at place) string {
 	})
 }
 
-// encodeVariables encodes a text for a form, in which the values of variables will be encoded, too.
+// encodeVariables percent-encodes a text for a form. Variables become placeholders, whose values are encoded when the
+// job inserts them.
 func encodeVariables(text string) string {
 	out, at := "", 0
 	for _, found := range marked.FindAllStringIndex(text, -1) {
@@ -66,7 +69,7 @@ type commandLine struct {
 	more  bool   // other commands follow
 }
 
-// readLine splits a command line like a shell, or like Windows if it has carets.
+// readLine splits a command line like a POSIX shell, or like cmd.exe if it has the caret escapes of Windows.
 func readLine(text string) (*commandLine, error) {
 	text = strings.TrimSpace(text)
 	if strings.Contains(text, `^"`) || strings.Contains(text, "^\n") {
@@ -82,7 +85,8 @@ func readLine(text string) (*commandLine, error) {
 	return line, nil
 }
 
-// shellLine reads the first command of a text. The library panics for some escapes that a shell does not know either.
+// shellLine reads the first command of a text. It recovers from the panic that the shell library raises for some
+// invalid escapes.
 func shellLine(text string) (line *commandLine, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -199,7 +203,7 @@ func markVariables(in syntax.Node, shell *expand.Config) (err error) {
 
 var shellName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// markOf returns the text for $NAME, ${NAME} or ${NAME:-default}.
+// markOf returns the encoded form (see variableMark) of $NAME, ${NAME} or ${NAME:-default}.
 func markOf(p *syntax.ParamExp, shell *expand.Config) (string, error) {
 	unknown := p.Excl || p.Length || p.Width || p.Index != nil || p.Slice != nil || p.Repl != nil || p.Names != 0
 	usual := ""
@@ -226,15 +230,15 @@ func markOf(p *syntax.ParamExp, shell *expand.Config) (string, error) {
 	return variableMark + p.Param.Value + usual + variableEnd, nil
 }
 
-// windowsWords splits a command line of cmd.exe: a caret makes the next character an ordinary one, and in quotes, a
-// backslash does so for a quote.
+// windowsWords splits a command line of cmd.exe into words. A caret escapes the next character, and a backslash escapes
+// a quote.
 func windowsWords(text string) (all []string) {
 	var plain strings.Builder
 	for i := 0; i < len(text); i++ {
 		if text[i] == '^' && i+1 < len(text) {
 			i++
 			if text[i] == '\n' {
-				if i+1 < len(text) && text[i+1] == '\n' { // a line end of the text itself
+				if i+1 < len(text) && text[i+1] == '\n' { // an escaped line break that belongs to the argument
 					i++
 					plain.WriteByte('\n')
 				}

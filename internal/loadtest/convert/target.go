@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// sendTo makes all requests go to a target, and names the origins that it replaces. Each importer keeps the origin of a
-// request apart from its URL, which starts with a slash, so nothing else can name a host.
+// sendTo makes all requests go to target, the base URL of the service under load, and adds a note that names the
+// origins that it replaces. Each importer stores the origin (scheme and host) of a request apart from the rest of its
+// URL, which starts with a slash. So no other host remains in a URL.
 func (j *job) sendTo(target string) error {
 	if _, _, err := split(target); err != nil && !strings.EqualFold(target, jobfile.Builtin) &&
 		!strings.Contains(target, "${env.") {
@@ -39,6 +40,7 @@ func (j *job) sendTo(target string) error {
 	return nil
 }
 
+// anyPlaceholder matches a variable such as ${name}, but not the escaped form ${!name}.
 var anyPlaceholder = regexp.MustCompile(`\$\{[^!{}][^{}]*\}`)
 
 // cutOrigin divides an address that may have variables into its scheme and host, and a rest that starts with a slash.

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// classifier returns the name of a group for an unread field that cannot change a request, such as a description. For
-// any other field it returns "".
+// A field of the input is unread if the conversion has not used it. For an unread field that cannot change a request,
+// such as a description, a classifier returns the name of the group under which the field is listed. For any other
+// field it returns "".
 type classifier func(n *node) string
 
 // noteUnread adds a comment to the request that lists the unconverted fields below source. It leaves two kinds for the

@@ -11,14 +11,16 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// inputs have most fields of their formats, converted or not.
+// inputs maps sample files to their converters. Each file has most fields of its format, including fields that are not
+// converted. The tests check that no field is dropped silently: it must affect the job file, or a comment in the job
+// file must name it.
 var inputs = map[string]func(data []byte) (*File, error){
 	"testdata/fields.openapi.yaml": func(data []byte) (*File, error) { return OpenAPI(data, "api.yaml", "") },
 	"testdata/fields.swagger.yaml": func(data []byte) (*File, error) { return OpenAPI(data, "api.yaml", "") },
 	"testdata/fields.postman.yaml": func(data []byte) (*File, error) { return Postman(data, "") },
 }
 
-// tree is an input that a test edits.
+// tree is a parsed input file that a test edits, with its converter.
 type tree struct {
 	root    *node
 	convert func(data []byte) (*File, error)
@@ -36,7 +38,7 @@ func eachInput(t *testing.T, test func(t *testing.T, input tree)) {
 	}
 }
 
-// result returns the job file, or the error.
+// result converts the tree to a job file. If that fails, the text of the file is the error, as a comment.
 func (in tree) result() *File {
 	file, err := in.convert([]byte(valueOf(in.root).json(func(text string) string { return text }, false)))
 	if err != nil {
@@ -52,8 +54,8 @@ func (n *node) walk(visit func(*node)) {
 	}
 }
 
-// isNamed reports whether the comments name a field, or a field that contains it. The test's inputs mark each field
-// that they expect in the comments: its key or name contains "unused", or is among keys.
+// isNamed reports whether the comments of a job file name the field n, or a field that contains n. Only fields that are
+// expected in the comments count: their key or name contains "unused", or is among keys.
 func isNamed(n *node, comments string, keys ...string) bool {
 	for ; n.parent != nil; n = n.parent {
 		for _, name := range []string{n.key, n.peekText("name"), n.peekText("key")} {
@@ -69,6 +71,7 @@ func isNamed(n *node, comments string, keys ...string) bool {
 	return false
 }
 
+// namedKeys are the keys of the input fields that are not converted, and are therefore expected in the comments.
 var namedKeys = []string{
 	"description", "summary", "version", "tags", "responses", "response", "callbacks", "flows", "_postman_id",
 	"proxy", "strictSSL", "digest",

@@ -8,11 +8,12 @@ import (
 	"strings"
 )
 
-// value is a JSON value for a request: an example of the description, or one that was generated for a schema.
+// value is a JSON value for a request: an example from an OpenAPI description, or a value that was generated for a
+// schema.
 type value struct {
 	kind     kind
-	key      string // in an object
-	text     string // of a scalar; with a placeholder, its smallest or shortest result
+	key      string // the name of the property, if the value is in an object
+	text     string // a scalar's text; with a placeholder, the smallest or shortest text that it generates
 	children []*value
 
 	placeholder string // if set, the job generates the value for each request
@@ -20,7 +21,7 @@ type value struct {
 	isFile      bool   // stands for the content of a file
 
 	omitted  []string // optional properties that an object lacks
-	rejected []*node  // examples that were passed over because they do not fit
+	rejected []*node  // examples that were not used because they do not match the schema
 }
 
 func (v *value) isScalar() bool { return v.kind != kindList && v.kind != kindObject }
@@ -74,8 +75,8 @@ func exact(text string) *big.Rat {
 	return number
 }
 
-// template returns a scalar as a text of the job file, and a list or object in JSON. escape encodes constant text for
-// its place; the job encodes the results of placeholders.
+// template returns the value as text for a job file: a scalar as it is, and a list or object in JSON. escape encodes
+// constant text for the part of the request that it goes into. The job encodes the results of placeholders itself.
 func (v *value) template(escape func(string) string) string {
 	switch {
 	case v.placeholder != "":
@@ -121,7 +122,7 @@ func jsonString(text string) string {
 	return notInYAML.ReplaceAllStringFunc(strings.TrimSpace(out.String()), unicodeEscape)
 }
 
-// valueOf copies a value of the input.
+// valueOf converts a node of the parsed input file to a value.
 func valueOf(n *node) *value {
 	v := &value{kind: n.kind, text: n.scalar}
 	for _, child := range n.children {
@@ -137,7 +138,7 @@ func valueOf(n *node) *value {
 	return v
 }
 
-// size returns about how many bytes a value of the input has in JSON.
+// size returns about how many bytes the node takes in JSON.
 func (n *node) size() int {
 	size := len(n.scalar) + len(`"",`)
 	for _, child := range n.children {

@@ -54,8 +54,8 @@ func stepsOf(iteration *load.Iteration) (all []series.Step) {
 	return all
 }
 
-// keptCriteria are criteria as the gate keeps them for the job's followers: protocol.JobSpec.Criteria. They are stored
-// in ledgers, so the JSON names of the fields must not change.
+// keptCriteria are criteria as the gate keeps them in protocol.JobSpec.Criteria, for the job's followers (other
+// commands that attach to the job). They are stored in ledgers, so the JSON names of the fields must not change.
 type keptCriteria struct {
 	Require     []string           `json:"require,omitempty"` // as in a job file
 	Limits      map[string]float64 `json:"limits,omitempty"`  // fractions from 0 to 1, or nanoseconds
@@ -69,8 +69,9 @@ type keptCriteria struct {
 	After map[string][]string      `json:"after"` // by workflow
 	Steps map[string][]series.Step `json:"steps,omitempty"`
 
-	// Default is set if the job has a default condition. If that condition is about the whole job, it is also the first
-	// element of Require, so that followers who do not know this field reach the same verdict.
+	// Default is set if the job has the default condition on errors (threshold.DefaultErrors). If that condition is
+	// about the whole job, it is also the first element of Require, so that followers who do not know this field reach
+	// the same verdict.
 	Default bool `json:"default_errors,omitempty"`
 }
 
@@ -82,7 +83,7 @@ func limits(t *threshold.Set) map[string]*float64 {
 	}
 }
 
-// sendLag names the only built-in threshold that is a duration, and not a share.
+// sendLag names the only built-in threshold that is a duration, and not a fraction.
 const sendLag = "send_lag_p99"
 
 // AddTo stores the criteria in a job's spec, and asks the gate to keep the totals by which the job is judged and
@@ -92,7 +93,7 @@ func (c *Criteria) AddTo(spec *protocol.JobSpec) {
 	spec.Measure = true
 }
 
-// Text returns the criteria as the gate keeps them.
+// Text returns the criteria as the gate keeps them. It leaves out details if the text would be too long.
 func (c *Criteria) Text() string {
 	kept := keptCriteria{
 		Limits: map[string]float64{}, WarmUp: c.Thresholds.WarmUp, Window: c.Recording.Window,

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
+// A follower is a client that follows a job which another client has submitted. It gets the job's criteria from the
+// gate.
 func TestAFollowerJudgesAJobLikeItsSubmitter(t *testing.T) {
 	job, err := jobfile.Parse("job.yaml", []byte(`
 name: shop
@@ -33,7 +35,8 @@ workflows:
 	require.NoError(t, err)
 	require.Equal(t, "p50", theirs.Thresholds.Conditions[3].Name)
 	theirs.Thresholds.Conditions = theirs.Thresholds.Conditions[:3]
-	delete(mine.Thresholds.Stated, "require") // it has no default
+	// Stated says which defaults the job file overrides, and "require" has no default.
+	delete(mine.Thresholds.Stated, "require")
 	require.Equal(t, mine, theirs)
 }
 
@@ -59,7 +62,7 @@ func TestClientsThatFollowAJobApplyItsDefaultErrorThreshold(t *testing.T) {
 	}
 }
 
-// Ledgers have the criteria of jobs that were submitted by earlier versions.
+// A ledger may hold criteria that an earlier version has stored, so this format must stay readable.
 func TestKeptCriteriaStayReadable(t *testing.T) {
 	status := protocol.JobStatus{
 		Criteria: `{"require":["p95{pay} < 400ms or abort after 5s"],` +

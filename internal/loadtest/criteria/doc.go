@@ -1,8 +1,8 @@
 // Package criteria has what a client needs, besides what the gate reports, to judge a job and to describe it: its
 // thresholds, its plan, and how its time series are recorded.
 //
-// The submitter stores them in the job, so that everybody who follows it reaches the same verdict. The gate does not
-// read them.
+// The submitting client stores these criteria in the job, so that every client that follows the job reaches the same
+// verdict. The gate does not read them.
 //
 //simvet:outside it only converts values; the order of its maps changes none
 package criteria

@@ -50,7 +50,7 @@ func result() *results.Document {
 	}
 }
 
-func TestMarkdownKeepsTextAsText(t *testing.T) {
+func TestMarkdownQuotesNamesAndBodies(t *testing.T) {
 	data, err := MarkdownWithBodies(result())
 	require.NoError(t, err)
 	text := string(data)
@@ -68,7 +68,7 @@ func TestMarkdownKeepsTextAsText(t *testing.T) {
 	require.Equal(t, strings.Count(text, "@all"), strings.Count(text, "@all``"))
 }
 
-func TestASpreadsheetSeesNumbersAndNames(t *testing.T) {
+func TestCSVHasNumbersAndNamesButNoFormulas(t *testing.T) {
 	data, err := CSV(result())
 	require.NoError(t, err)
 	text, marked := strings.CutPrefix(string(data), "\ufeff")
@@ -93,7 +93,7 @@ func TestASpreadsheetSeesNumbersAndNames(t *testing.T) {
 	require.Equal(t, "time,", string(empty[:5]), "no mark without need")
 }
 
-func TestEachLineIsAnObject(t *testing.T) {
+func TestEachLineOfJSONLinesIsARow(t *testing.T) {
 	data, err := Lines(result())
 	require.NoError(t, err)
 	lines := strings.Split(strings.TrimSpace(string(data)), "\n")

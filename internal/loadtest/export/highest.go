@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// highest writes what a search for the highest rate has found, and its steps.
+// highest writes, as Markdown, what a search for the highest rate (--find-rate) has found. Each step of the search is a
+// short load at one rate.
 func highest(b *strings.Builder, h *results.HighestRate) {
 	if h == nil {
 		return

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
+// A search for the highest rate tries one rate in each of its steps. Every export format lists these steps.
 func TestReportsOfASearchHaveItsSteps(t *testing.T) {
 	d, high, p99 := result(), 210.0, 12.5
 	d.HighestRate = &results.HighestRate{

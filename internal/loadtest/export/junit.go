@@ -22,7 +22,7 @@ func JUnit(d *results.Document) ([]byte, error) {
 	m := d.AsMeasured()
 	run := junit.Case{Class: class, Name: "run", Out: fmt.Sprintf(
 		"%d of %d requests sent, %d ok, %d failed, %d no response", m.Requests, m.Planned, m.OK, m.Failed, m.Unknown)}
-	crossed := false
+	crossed := false // a threshold has failed the run
 	for _, t := range d.Thresholds {
 		crossed = crossed || t.Crossed && !t.Undecided && !t.Accepted
 	}

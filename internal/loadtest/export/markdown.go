@@ -86,6 +86,7 @@ func thresholds(b *strings.Builder, all []results.Threshold) {
 	}
 }
 
+// rows returns the rows of the main table: the totals, then each workflow and its steps.
 func rows(d *results.Document) [][]string {
 	table := [][]string{row("all", d.Planned, results.Counts{
 		Requests: d.Requests, OK: d.OK, Failed: d.Failed, Unknown: d.Unknown,
@@ -176,7 +177,7 @@ func failures(b *strings.Builder, all []results.Failure) {
 		if f.Answer != nil {
 			text += "\n" + f.Answer.String()
 		}
-		text = harmless(text)
+		text = replaceControlCharacters(text)
 		fence := "```"
 		for strings.Contains(text, fence) {
 			fence += "`"
@@ -186,8 +187,8 @@ func failures(b *strings.Builder, all []results.Failure) {
 	}
 }
 
-// harmless replaces the control characters of a text, except newlines and tabs.
-func harmless(text string) string {
+// replaceControlCharacters replaces the control characters of a text, except newlines and tabs.
+func replaceControlCharacters(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {
 			return '\ufffd'

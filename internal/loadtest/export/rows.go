@@ -159,7 +159,7 @@ func quoted(cell string) string {
 	return cell
 }
 
-// Cell returns a user's text as a cell of a table, which no spreadsheet takes for a formula or for several cells.
+// Cell returns a user's text as a CSV cell, escaped so that no spreadsheet takes it for a formula or for several cells.
 func Cell(name string) string { return quoted(text(name)) }
 
 // marked adds a byte order mark if there are characters beyond ASCII, which Excel otherwise shows wrongly. Pure ASCII

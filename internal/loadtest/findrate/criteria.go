@@ -58,7 +58,7 @@ func CountsErrors(c threshold.Condition) bool {
 	return c.Figure == threshold.ErrorRate || c.Figure == threshold.SuccessRate
 }
 
-// Allowed returns which share of the requests may be bad: slower than a response time, or failed.
+// Allowed returns the fraction of requests that a condition allows to be bad: slower than its response time, or failed.
 func Allowed(c *threshold.Condition) float64 {
 	switch c.Figure {
 	case threshold.ErrorRate:
@@ -68,10 +68,10 @@ func Allowed(c *threshold.Condition) float64 {
 	case threshold.Quantile:
 		return 1 - c.Quantile
 	}
-	return 0.5 // for a mean, all requests or none count as bad, so any share between works
+	return 0.5 // for a mean, either all requests or none count as bad, so any fraction between 0 and 1 works
 }
 
-// SmallestShare returns the smallest share of bad requests that any criterion allows, such as 0.01 for a p99.
+// SmallestShare returns the smallest fraction of bad requests that any criterion allows, such as 0.01 for a p99.
 func SmallestShare(criteria []threshold.Condition) float64 {
 	smallest := 1.0
 	for i := range criteria {

@@ -1,4 +1,5 @@
-// Package findrate prepares the steps of `windtunnel run --find-rate`, and says what they have shown.
+// Package findrate prepares the steps of `windtunnel run --find-rate`, and says what they have shown. That command
+// searches for the highest rate that a target sustains. A step is one load test at one rate.
 //
 //	Criteria   what must hold at a rate: conditions as in thresholds, joined by "and"
 //	Load       the load of a job, at any rate: workflows keep their shares of it

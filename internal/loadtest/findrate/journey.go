@@ -8,9 +8,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// LongerJourney returns the time from the first to the last request of the step's iterations, with a margin, if the
-// warm-up was clearly shorter than that time. The target has then not received all requests at the step's rate, so a
-// pass of the step proves nothing. Otherwise LongerJourney returns 0.
+// LongerJourney checks the warm-up of a step of the rate search, which is one job at a constant rate. A journey here is
+// the time from the first to the last request of an iteration. If the warm-up was clearly shorter than a journey, the
+// target did not yet get all requests at the step's rate when the measurement began, so it proves nothing if the step
+// passes. LongerJourney then returns the length of a journey, with a margin. Otherwise it returns 0.
 func (t *Taken) LongerJourney() time.Duration {
 	var longest time.Duration
 	for _, total := range t.Ending.Measured().Totals() {

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
+// In this package, a journey is the time from the first to the last request of an iteration.
 func TestJourneyTimeExcludesThePauseAfterTheLastRequest(t *testing.T) {
 	job, err := jobfile.Parse("job.yaml", []byte(`{name: a, target: builtin, rate: 9/s, duration: 1s, workflows: [
   {name: plain},
@@ -22,6 +23,8 @@ func TestJourneyTimeExcludesThePauseAfterTheLastRequest(t *testing.T) {
 	require.Equal(t, 7*time.Second, scaled.Journey())
 }
 
+// A step of the rate search is a short load at one rate, here with a warm-up of 0.5 s. LongerJourney returns the time
+// of the iterations if they clearly outlast the warm-up, and otherwise 0.
 func TestAStepNoticesThinkTimesBeyondItsWarmUp(t *testing.T) {
 	for think, want := range map[time.Duration]time.Duration{time.Second / 2: 0, 10 * time.Second: 11 * time.Second} {
 		step := taken(t, "p99 < 1s", func(int) (all stats.Tally) {

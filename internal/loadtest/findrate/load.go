@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Load is the load of a job, which a search runs at other rates.
+// Load is the load of a job, which the search for the highest sustainable rate runs in steps, each at one rate.
 type Load struct {
 	spec  protocol.JobSpec
 	rates []float64 // arrivals a second of each workflow; for workflows that share a plan, the rate of the whole plan
@@ -69,8 +69,8 @@ func (l *Load) Timeout() time.Duration {
 // negligible is an iteration length so short that the warm-up of any step covers it.
 const negligible = 250 * time.Millisecond
 
-// Journey returns the longest time that an iteration pauses before its last request. The think times of functions and
-// the response times are only known after a step: see Taken.LongerJourney.
+// Journey returns the longest time that an iteration pauses before its last request. Pauses that the user's Go
+// functions make, and the response times, are known only after a step of the search has run: see Taken.LongerJourney.
 func (l *Load) Journey() (longest time.Duration) {
 	for i := range l.spec.Workflows {
 		iteration, sum := l.spec.Workflows[i].Target.Iteration, time.Duration(0)

@@ -16,10 +16,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// Windows collects the windows of a step, which show how response times develop in it. It is safe for concurrent use.
+// Windows collects the statistics windows of a step, which is one job at a constant rate in the search for the highest
+// rate. They show how response times develop during the step. It is safe for concurrent use.
 type Windows struct {
 	mu     sync.Mutex
-	newest map[int64]stats.Window
+	newest map[int64]stats.Window // the newest revision of each window, by its number
 }
 
 // Add adds windows, or newer revisions of them.
@@ -66,10 +67,10 @@ type Taken struct {
 	Rate           float64 // in arrivals a second
 	Length, WarmUp time.Duration
 	Took           time.Duration
-	Journey        time.Duration // as in ratesearch.Config
+	Journey        time.Duration // the time from the first request of an iteration to its last request
 	Criteria       []threshold.Condition
-	Timeout        time.Duration // of requests
-	Ending         *outcome.Ending
+	Timeout        time.Duration   // of requests
+	Ending         *outcome.Ending // the job's result
 	Windows        *Windows
 
 	// Processors is the share of this machine's processors that the load generator has used, 0 to 1; 0: not known.
@@ -205,8 +206,8 @@ func means(windows []stats.Window, c *threshold.Condition) (all []time.Duration)
 	return all
 }
 
-// unreliable is the generator delay above which a step's result is never trusted: the default of
-// thresholds.send_lag_p99.
+// unreliable is the send lag of the load generator above which it is always suspected of causing a failed criterion. It
+// is the default of thresholds.send_lag_p99.
 const unreliable = 100 * time.Millisecond
 
 // late returns how the load generator may have made a step fail a criterion, or "" if the target is the cause.

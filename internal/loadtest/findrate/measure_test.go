@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// taken returns a step of 3 s at 100/s, half a second of which is warm-up. Window k has the requests that window(k)
-// returns.
+// taken returns a finished step of a rate search: 3 s of load at 100/s, half a second of which is warm-up. Window k has
+// the requests that window(k) returns.
 func taken(t *testing.T, criteria string, window func(k int) stats.Tally) *Taken {
 	t.Helper()
 	job, err := jobfile.Request{URL: "http://127.0.0.1:1/", Rate: "100/s", For: "3s"}.Job()

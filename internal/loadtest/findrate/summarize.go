@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// Summarize sets in h what is known so far: the highest rate, what prevents a higher one, and why. stopped is set if
-// the search was ended from outside.
+// Summarize sets in h what the search for the highest rate knows so far: that rate, what prevents a higher rate, and
+// why. stopped is set if the search was ended from outside.
 func Summarize(h *results.HighestRate, d ratesearch.Decision, stopped bool) {
 	h.Rate, h.Low, h.High, h.Reason = Rounded(d.Estimate.Rate), Rounded(d.Low), nil, ""
 	if !math.IsInf(d.High, 1) {
@@ -39,7 +39,8 @@ func Summarize(h *results.HighestRate, d ratesearch.Decision, stopped bool) {
 	}
 }
 
-// above returns the failing step with the lowest rate above h.Rate, or nil if there is none.
+// above returns the failing step with the lowest rate above h.Rate, or nil if there is none. A step is one job of the
+// search, at a constant rate. If the rate is unconfirmed, it returns the last step, which has failed to confirm it.
 func above(h *results.HighestRate) (next *results.RateStep) {
 	if h.Limit == results.LimitUnconfirmed {
 		return &h.Steps[len(h.Steps)-1]
@@ -57,7 +58,8 @@ func above(h *results.HighestRate) (next *results.RateStep) {
 	return next
 }
 
-// processors names the resource that a late load generator lacked, as far as that is known.
+// processors describes how much CPU time the load generator had in a step in which it sent its requests late. It
+// returns "" for any other step, and if the CPU time is not known.
 func processors(s *results.RateStep) string {
 	switch {
 	case s.Result != results.StepLate || s.Processors == 0:

@@ -43,7 +43,7 @@ type Config struct {
 	criteria.Criteria
 	// Open opens the session of the job, and calls begin before the session receives anything.
 	Open   func(begin func(*client.Session)) *client.Session
-	Owned  bool          // an interrupt cancels the job; otherwise it only ends the wait
+	Owned  bool          // the job is the user's own, so an interrupt cancels it, and not just the wait
 	Settle time.Duration // how long to wait for what is missing in an incomplete result
 
 	Interrupt context.Context // ends at the user's first interrupt
@@ -62,7 +62,7 @@ type Gate interface {
 // Job is a job that is being followed.
 type Job struct {
 	Session *client.Session
-	Course  *series.Recorder
+	Course  *series.Recorder // the job's time series
 	// Unstopped is set by Wait if the job had to be cancelled, and no gate has confirmed that. It says what to do.
 	Unstopped error
 
@@ -99,9 +99,9 @@ func Start(env core.Env, gate Gate, config Config, begin func(*Job) error) (j *J
 	return j, nil
 }
 
-// Wait returns the judged result of the job. If there will be none, because the gate is gone or was restarted, or the
-// user does not want to wait, it returns what is known, with the reason as the message. It calls over as soon as the
-// job has ended or is given up. An error means that nothing is known, and has an exit code.
+// Wait returns the judged result of the job. If no result will come, because the gate is gone or was restarted, or the
+// user does not want to wait, it returns what is known, with the reason as the message. It calls the function over as
+// soon as the job has ended or is given up. An error means that nothing is known, and has an exit code.
 func (j *Job) Wait(over func()) (end outcome.Ending, err error) {
 	result, err := j.awaitResult(&end)
 	over()
@@ -130,7 +130,7 @@ func (j *Job) Wait(over func()) (end outcome.Ending, err error) {
 func (j *Job) awaitResult(end *outcome.Ending) (protocol.JobResult, error) {
 	ctx, abort := j.env.WithCancel(j.config.Interrupt)
 	defer abort()
-	g := &guard{job: j}
+	g := &guard{job: j} // watches the thresholds that abort the job
 	if slices.ContainsFunc(j.config.Thresholds.Conditions, func(c threshold.Condition) bool { return c.Abort }) {
 		g.start(ctx, abort)
 	}
@@ -199,8 +199,8 @@ func Cancel(ctx context.Context, env core.Env, gate Gate, job, why string) (prot
 	}
 }
 
-// Unconfirmed explains the error of a cancellation. It states no time by which the load ends, because a gate that
-// restarts resumes the job, and waits for its client for another period of Unattended.
+// Unconfirmed returns the error for a cancellation that has failed with err. It states no time by which the load ends,
+// because a gate that restarts resumes the job, and waits for its client for another period of Unattended.
 func Unconfirmed(gate core.Address, job string, err error) error {
 	state := fmt.Sprintf("job %s may still be running", job)
 	switch {

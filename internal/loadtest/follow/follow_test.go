@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// interruptDuringOutage interrupts a follower whose gate responds to cancellations with failure until the outage is
-// over. It returns the follower's last message, and how long the follower has waited.
+// interruptDuringOutage simulates Ctrl-C in a client that follows a job. Until the outage is over, the gate responds to
+// each cancellation with the error failure. It returns the client's last message, and how long the client has waited.
 func interruptDuringOutage(r *simcheck.Run, failure error, outage time.Duration) (last string, waited time.Duration) {
 	w := r.World(sim.Config{})
 	w.AddNode("g", func(env core.Env) {
@@ -63,7 +63,7 @@ func interruptDuringOutage(r *simcheck.Run, failure error, outage time.Duration)
 	return last, waited
 }
 
-func TestAnInterruptKeepsCancellingForTheWholeWait(t *testing.T) {
+func TestAnInterruptRetriesItsCancellationDuringAnOutage(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 10}, func(r *simcheck.Run) {
 		message, _ := interruptDuringOutage(r, rpc.Busy, 25*time.Second)
 		require.Contains(r, message, "job j1 is cancelled")

@@ -21,12 +21,13 @@ import (
 const (
 	checkInterval = time.Second
 	// maxUnguarded is how long a job with aborting thresholds may run without a gate that can write the ledger. Its
-	// thresholds then depend on interim totals, which may lack the requests of some workers.
+	// thresholds then depend on interim totals, which the ledger does not have yet and which may lack the requests of
+	// some workers.
 	maxUnguarded = 30 * time.Second
 )
 
-// guard watches the thresholds that abort a job. The results that the gate pushes wait for its ledger, and lack
-// unwindowed requests, so guard also polls the gates for their totals.
+// guard watches the thresholds that abort a job. The gate pushes results only after it has written them to its ledger,
+// and they lack unwindowed requests, so guard also polls the gates for their totals.
 type guard struct {
 	job     *Job
 	known   atomic.Pointer[knowledge] // nil before the first response
@@ -44,7 +45,7 @@ type knowledge struct {
 type trip struct {
 	text      string
 	crossed   *results.Threshold // nil: the thresholds cannot be checked
-	byInterim bool
+	byInterim bool               // The threshold was crossed by interim totals.
 }
 
 // start watches until ctx ends, and calls abort when the job must not continue. Polling and checking are separate
@@ -88,7 +89,7 @@ func (g *guard) start(ctx context.Context, abort func()) {
 	})
 }
 
-// check returns why a job must not continue, or nil.
+// check returns why a job must not continue, or nil. course has the job's time series.
 func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *trip {
 	if known == nil {
 		return nil
@@ -108,8 +109,8 @@ func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *tri
 }
 
 // checkThresholds returns the threshold that aborts a job, or nil. Without totals it checks nothing, unless a status
-// has shown that the gate keeps no totals. The windows are no substitute for totals, since they include late responses
-// to warm-up requests.
+// has shown that the gate keeps no totals. Otherwise it does not use the windows of the time series in place of totals,
+// since they include late responses to warm-up requests.
 func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowledge) *trip {
 	totals := &measured.Totals{WarmUp: c.Thresholds.WarmUp, Window: c.Recording.Window}
 	if known.status != nil && known.status.Measured != nil {

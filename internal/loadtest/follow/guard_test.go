@@ -19,6 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
+// part returns the totals of a workflow that has run for some seconds.
 func part(seconds int64, ok, failed uint64) measured.Part {
 	return measured.Part{
 		Datacenter: "dc", Workflow: "w", First: 1, Last: 1 + seconds,
@@ -26,6 +27,8 @@ func part(seconds int64, ok, failed uint64) measured.Part {
 	}
 }
 
+// tripOf returns why the guard, which watches the thresholds that abort a job, would cancel a job with this condition,
+// given what the gates have reported. It returns nil if the job may continue.
 func tripOf(condition threshold.Condition, known knowledge) *trip {
 	condition.Abort = true
 	c := &criteria.Criteria{Recording: series.Config{Window: time.Second}}
@@ -33,6 +36,7 @@ func tripOf(condition threshold.Condition, known knowledge) *trip {
 	return check(c, series.New(c.Recording), &known)
 }
 
+// Interim totals are what running workers report ahead of the gate's durable status, which here covers 10 s.
 func TestInterimTotalsAbortAJobIfTheyAreNewer(t *testing.T) {
 	errorRate := threshold.Condition{Figure: threshold.ErrorRate, Operator: "<", Limit: 0.1}
 	rate := threshold.Condition{Figure: threshold.PerSecond, Operator: ">", Limit: 9.5, After: time.Second}

@@ -10,10 +10,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// The default timeouts, which are assumed for a job whose result has no incident record.
+// The default window size and timeouts. They are assumed for a result that an older release has stored without an
+// incident record, which is the list of a job's events, such as lost workers.
 const (
 	usualWindow incident.Millis = 250
-	usualGiveUp incident.Millis = 16_500 // from the last heartbeat of a worker
+	usualGiveUp incident.Millis = 16_500 // from the last heartbeat of a worker until its load is given up
 	usualSlack  incident.Millis = 60_000 // from the end of the load to the deadline
 )
 
@@ -80,7 +81,8 @@ func estimateRecord(d *results.Document) incident.Record {
 	return r
 }
 
-// loadDuration returns for how long requests were due, or else how long the job took.
+// loadDuration returns for how long requests were planned. If the result does not show that, it returns how long the
+// job took.
 func loadDuration(d *results.Document) incident.Millis {
 	due := 0.0
 	if d.Series != nil {
@@ -96,8 +98,8 @@ func loadDuration(d *results.Document) incident.Millis {
 	return max(incident.Millis(due), 1000)
 }
 
-// estimateLoss dates a lost worker's last sign of life by its last applied entry: a worker reports one entry per
-// window.
+// estimateLoss returns the event for a lost worker. It estimates when the worker was last alive from the number of the
+// last entry that the gate has counted, because a worker reports one entry per window.
 func estimateLoss(d *results.Document, l results.Lost) incident.Event {
 	e := incident.Event{
 		Kind: incident.WorkerLost, Datacenter: l.Datacenter, Worker: l.Worker, Shard: l.Shard,

@@ -15,8 +15,9 @@ type Fault struct {
 	From, Until time.Duration // since the job was accepted
 	Permanent   bool          // the node does not return
 	Graceful    bool          // the node is shut down, and does not crash
-	Standbys    bool          // the standbys of the leader are down, too: none took over in time
-	Datacenter  int
+	// The leader's standbys are down as well, which explains why none of them took over in time.
+	Standbys   bool
+	Datacenter int // an index in the datacenters of the incident's record
 	// Workflow and Shard select the worker that runs that shard at the time. For idle workers, Shard is an index.
 	Workflow, Shard int
 }
@@ -69,7 +70,8 @@ func isLocal(kind incident.Kind) bool {
 	return kind == incident.ManagerStopped || slices.Contains(managerKinds(), kind) || Fault{Kind: kind}.OfWorker()
 }
 
-// find returns the first event of some kinds, in a datacenter or in none, that overlaps a time span.
+// find returns the first event that has one of the given kinds and overlaps a time span, or nil. datacenter is "" for
+// events that belong to no datacenter, such as the failure of a gate.
 func (in *Incident) find(datacenter string, from, until incident.Millis, kinds ...incident.Kind) *incident.Event {
 	for i, e := range in.Record.Events {
 		if e.Datacenter == datacenter && slices.Contains(kinds, e.Kind) && e.From <= until &&
@@ -86,7 +88,7 @@ const dispatch = 2 * time.Second
 // queueFault returns the fault that has kept the job in the queue before its load began. Of several causes, the last
 // counts. If the job never began, the fault lasts until after the end of the job's record.
 func (in *Incident) queueFault() (f Fault, waited bool) {
-	const beyond = 4 * time.Second
+	const beyond = 4 * time.Second // how long the fault outlasts the record
 	started, latest := in.Record.Started, in.Elapsed
 	for _, e := range in.Record.Events {
 		latest = max(latest, e.Until)
@@ -101,8 +103,8 @@ func (in *Incident) queueFault() (f Fault, waited bool) {
 	return f, f.Kind != "" && f.Until > dispatch
 }
 
-// origin returns the time of the record at which a script begins: when the job was accepted if it has waited in the
-// queue, and otherwise when its load began.
+// origin returns the time in the job's record that becomes time 0 of the script. If the job has waited in the queue,
+// that is when it was accepted. Otherwise it is when its load began.
 func (in *Incident) origin() time.Duration {
 	if _, waited := in.queueFault(); waited {
 		return 0
@@ -156,6 +158,8 @@ func (in *Incident) end(e incident.Event) incident.Millis {
 // faultOf returns the fault behind an event. It returns false for an event that the simulated cluster must produce by
 // itself.
 func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool) {
+	// shutdown is the longest assumed shutdown of a manager. reconnect is how long a manager may be silent while it
+	// looks for the new gate after a failover.
 	const shutdown, reconnect incident.Millis = 30_000, 8000
 	f = Fault{
 		Kind: e.Kind, From: e.From.Duration(), Until: e.Until.Duration(), Datacenter: in.datacenter(e.Datacenter),
@@ -208,14 +212,14 @@ func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool)
 	return f, true
 }
 
-// failoverOf decides why no gate has led, if several share a ledger: the ledger has failed, the leader alone was lost,
-// or its standbys were lost with it.
+// failoverOf decides why a group of gates that share a ledger was without a leader: the ledger has failed, only the
+// leader was lost, or its standbys were lost with it.
 func (in *Incident) failoverOf(e incident.Event, f Fault) (_ Fault, isCause bool) {
 	lease := min(in.Record.Lease, incident.MillisOf(maxLease))
 	if in.Record.Revision == 0 || lease == 0 {
 		return f, true
 	}
-	failover := lease/3 + 1000 // a standby asks for the lease, and reads the ledger
+	failover := lease/3 + 1000 // the time in which a standby gets the lease and reads the ledger
 	if !f.Graceful {
 		failover += lease
 	}
@@ -227,7 +231,7 @@ func (in *Incident) failoverOf(e incident.Event, f Fault) (_ Fault, isCause bool
 	return f, true
 }
 
-// idleFaultOf returns the fault of one idle worker, or of all in a datacenter.
+// idleFaultOf returns the fault of one idle worker, or of all workers of a datacenter.
 func (in *Incident) idleFaultOf(e incident.Event, f Fault, s *Script) (_ Fault, isCause bool) {
 	r := &in.Record
 	if e.Kind != incident.IdleSilent && (r.Started == 0 || !e.Ongoing && e.Until <= r.Started) {

@@ -85,7 +85,7 @@ func (in *Incident) Encode() []byte {
 // ID returns the name of the incident's scenario, which depends on its content only.
 func (in *Incident) ID() string { return fmt.Sprintf("incident-%08x", crc32.ChecksumIEEE(in.Encode())) }
 
-// IsID reports whether a scenario has a name that ID returns.
+// IsID reports whether a scenario's name has the form that ID returns.
 func IsID(scenario string) bool {
 	return regexp.MustCompile(`^incident-[0-9a-f]{8}$`).MatchString(scenario)
 }
@@ -93,7 +93,7 @@ func IsID(scenario string) bool {
 // maxTime bounds all times of a record.
 const maxTime = incident.Millis(366 * 24 * time.Hour / time.Millisecond)
 
-// validator keeps the first value that is out of its range.
+// validator keeps the error for the first value that is out of its range.
 type validator struct{ err error }
 
 func inRange[T int | uint32 | uint64 | incident.Millis](v *validator, field string, value, low, high T) {

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// large is a job of ten hours on 200 workers.
+// large is the result of a job of ten hours on 200 workers. Its incident records what went wrong in the job, from which
+// Script derives a small simulated job with the same faults.
 const large = `{"job": "j1", "state": "PARTIAL", "elapsed_ms": 36030000, "incident": {
 "version": 1, "started_ms": 0, "deadline_ms": 36060000, "lost_workers": "redispatch",
 "workflows": [{"duration_ms": 36000000, "arrivals": 1000000000, "cores": 800}],
@@ -33,7 +34,7 @@ func parse(t *testing.T, text string) *Incident {
 	return in
 }
 
-func TestALargeJobIsScaledDownAndKeepsTheDistancesOfItsFaults(t *testing.T) {
+func TestALargeJobIsScaledDownAndKeepsTheTimesBetweenItsFaults(t *testing.T) {
 	const ms = time.Millisecond
 	in := parse(t, "\ufeff"+large)
 	s := in.Script()
@@ -92,12 +93,14 @@ func TestASearchSaysIfNoRunHasReproducedTheIncidentsOutcome(t *testing.T) {
 	require.NotContains(t, text, "has not reproduced")
 }
 
+// A simulated run reproduces an incident if its job reaches the same state, has the same events, and has sent a similar
+// share of its load.
 func TestARunIsJudgedByPhaseEventsAndLoad(t *testing.T) {
 	type job struct {
 		state   protocol.JobState
-		seconds incident.Millis // of its load
-		started incident.Millis
-		percent uint64 // that was sent
+		seconds incident.Millis // the duration of its load; in seconds, despite the type
+		started incident.Millis // when its load began; 0 if it never did
+		percent uint64          // how much of the planned load was sent
 		events  []incident.Event
 	}
 	record := func(j job) incident.Record {
@@ -114,8 +117,8 @@ func TestARunIsJudgedByPhaseEventsAndLoad(t *testing.T) {
 	later := []incident.Event{{Kind: incident.Queued, From: 1000, Until: 9000}}
 	const queued, running, done = protocol.JobQueued, protocol.JobRunning, protocol.JobCompleted
 	for name, c := range map[string]struct {
-		real, run job
-		differs   string
+		real, run job    // the job of the incident, and the simulated job
+		differs   string // a part of the reported difference; empty if they are alike
 	}{
 		"phase":            {job{queued, 30, 0, 0, nil}, job{running, 30, 1, 0, nil}, "still RUNNING"},
 		"event":            {job{done, 30, 1, 100, stall}, job{done, 30, 1, 100, nil}, `the event "worker silent"`},

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// Outcome is the phase that a job has reached. It does not depend on the size of the job.
+// Outcome is how far a job has come. It does not depend on the size of the job, so a real job (an Incident) can be
+// compared with the smaller job that simulates it (a Script).
 type Outcome struct {
 	State     protocol.JobState
 	Started   bool // its load has begun
@@ -77,7 +78,8 @@ func (in *Incident) causes(faults []Fault) (kinds []incident.Kind) {
 	return kinds
 }
 
-// laterWait stands for a wait in the queue that no fault causes.
+// laterWait is the cause that stands for a later workflow's wait in the queue, after the job's load had begun. No fault
+// causes that wait.
 const laterWait = incident.Queued + " (a later workflow)"
 
 // expectation is what a run must have in common with the incident.
@@ -87,6 +89,8 @@ type expectation struct {
 	minSent, maxSent float64         // the range for the share of its load that the run sends
 }
 
+// expectationOf returns what the runs of a script must have in common with the incident. reduced says that the script
+// has less load than the real job.
 func expectationOf(in *Incident, s *Script, t *timeline, reduced bool) expectation {
 	e := expectation{outcome: in.Outcome(), causes: in.causes(s.Faults), maxSent: 1}
 	share, known := in.sentShare()
@@ -101,17 +105,17 @@ func expectationOf(in *Incident, s *Script, t *timeline, reduced bool) expectati
 	return e
 }
 
-// The tolerances in the share of the load that is sent.
+// The tolerances when the sent share of the load is compared between a run and the incident.
 const (
-	shareTolerance = 0.1                     // of the simulated load, since the runs vary the times of faults
+	shareTolerance = 0.1                     // as a share of the simulated load; the runs vary the times of faults
 	minTolerance   = 2500 * time.Millisecond // the least tolerance, as a time, for a short simulated load
-	realTolerance  = 0.01                    // of the real load, which a real worker may skip by itself
+	realTolerance  = 0.01                    // as a share of the real load; a real worker may skip a little
 )
 
 // sentRange returns the least and the greatest share of its load that a run may send, given the share that the real job
-// has sent. The missed load is treated as a time without load. A run may miss less, by the time that the script has cut
-// out of the disturbance. It may miss more, by the factor fewerShards, because each of its workers carries more of the
-// load.
+// has sent. The missed load is treated as a time without load. A run may miss less, because the script has shortened
+// the disturbed span of time. It may miss more, because each of its workers carries more of the load: fewerShards is
+// the number of real workers divided by the number of simulated workers.
 func sentRange(share, fewerShards float64, t *timeline, disturbed [2]time.Duration) (least, most float64) {
 	length, short := (t.end - t.begin).Seconds(), max(t.span(t.begin, t.end), time.Millisecond).Seconds()
 	cut := (disturbed[1] - disturbed[0] - t.span(disturbed[0], disturbed[1])).Seconds()
@@ -165,9 +169,9 @@ func (s *Script) shards() float64 {
 // outcomeState is the prefix of the coverage states that Judge returns.
 const outcomeState = "outcome: "
 
-// Judge returns the coverage state of a run, for Compare. The arguments describe the simulated job; record is nil if
-// nobody could learn of it. A run is like the incident if it has the same outcome, the same causes in its record, and
-// has sent a similar share of its load.
+// Judge returns the coverage state of a run, for Compare. The arguments describe the simulated job; record is nil if no
+// gate has reported it. A run is like the incident if it has the same outcome, the same causes in its record, and has
+// sent a similar share of its load.
 func (s *Script) Judge(state protocol.JobState, elapsed time.Duration, record *incident.Record) string {
 	if record == nil {
 		return outcomeState + "unknown, because no gate has reported it"

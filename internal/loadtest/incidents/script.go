@@ -29,18 +29,19 @@ const (
 	maxOutage      = time.Minute // longest gap between events during a fault; exceeds the timeouts
 )
 
-// Script is an incident at a size that the simulator can search.
+// Script is an incident, the record of a real job and its faults, reduced to a size that the simulator can search.
 type Script struct {
 	Datacenters, Workers int
-	Cores                uint32 // of each worker
-	Durable              bool
-	Lease                time.Duration // 0: there is one gate
+	Cores                uint32        // of each worker
+	Durable              bool          // the gate has a ledger
+	Lease                time.Duration // the lease of the leading gate; 0: there is only one gate
 
-	Heartbeat, Dead, Grace, GateTimeout time.Duration
+	Heartbeat, Dead, Grace, GateTimeout time.Duration // the managers' timeouts; see manager.Config
 
-	Job    protocol.JobSpec // without datacenters; its engine is the scripted one, which sends nothing
+	Job    protocol.JobSpec // without datacenters; it uses the engine "scripted", which sends nothing
 	Faults []Fault          // in order
-	// Observed is when a gate has reported the job of the incident as unfinished; 0 if it had ended, or had no gate.
+	// Observed is the time at which a gate reported the job of the incident as unfinished. It is 0 if the job had
+	// ended, or if its gate was lost.
 	Observed time.Duration
 	Notes    []string // how the script differs from the incident
 
@@ -76,7 +77,8 @@ func (in *Incident) Script() *Script {
 	return s
 }
 
-// chooseDatacenters keeps the datacenters with the first faults. It returns the template for all simulated ones.
+// chooseDatacenters keeps up to maxDatacenters datacenters, preferring those whose faults come first. It returns the
+// real datacenter whose settings all simulated datacenters copy.
 func (s *Script) chooseDatacenters(all []incident.Datacenter) incident.Datacenter {
 	var kept []int
 	keep := func(i int) {
@@ -137,8 +139,8 @@ func withDefaults(d incident.Datacenter) incident.Datacenter {
 	return d
 }
 
-// clamp limits a setting to the range in which the checks of durations hold. 0, which selects the default, is
-// unchanged.
+// clamp limits a setting to the range from low to high, outside of which the simulation's checks of durations would not
+// hold. It leaves 0 unchanged, because 0 selects the default.
 func (s *Script) clamp(name string, setting incident.Millis, low, high time.Duration) time.Duration {
 	if setting == 0 {
 		return 0
@@ -198,9 +200,10 @@ func (s *Script) scaleCores(d incident.Datacenter, workflows []incident.Workflow
 	}
 }
 
-// assignWorkers maps different real shards to different simulated shards, as far as there are enough. If the real job
-// has found a successor, the last lost worker of a datacenter comes back, unless the record says when the datacenter
-// had no workers.
+// assignWorkers moves each fault of a worker from its real shard to a simulated shard. Different shards stay different,
+// as far as there are enough simulated shards. If a successor continued the load in the real job, a simulated successor
+// needs a worker too. So the loss of a datacenter's last worker is made temporary, unless the record says when the
+// datacenter had no workers.
 func (s *Script) assignWorkers(in *Incident, workflows []incident.Workflow) {
 	shards := make([][]int, s.Datacenters)
 	var lost [maxDatacenters]int
@@ -248,10 +251,11 @@ func shorten(faults []Fault, points []time.Duration) func(time.Duration) time.Du
 	}
 }
 
-// timeline has the times of an incident since its origin, before they are shortened.
+// timeline has the times of an incident before they are shortened. They count from Incident.origin, which is time 0 of
+// the script.
 type timeline struct {
-	begin, end time.Duration   // of the planned load
-	ends       []time.Duration // of its workflows
+	begin, end time.Duration   // when the planned load begins and ends
+	ends       []time.Duration // when each workflow is planned to end
 	observed   time.Duration   // when the job ended, or was seen unfinished
 	faults     []Fault
 	short      func(time.Duration) time.Duration // converts these to times of the script

@@ -15,7 +15,8 @@ import (
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
 
-// Describe returns what has happened, and how the script differs from it.
+// Describe returns what has happened during a real job, and how the scaled-down Script that the simulator runs differs
+// from that.
 func (in *Incident) Describe() string {
 	var b strings.Builder
 	r, workers, least := &in.Record, 0, ""

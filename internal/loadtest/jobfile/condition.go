@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// maxConditions bounds the conditions of a job: each is checked every second.
+// maxConditions bounds the threshold conditions of a job, because each is checked every second.
 const maxConditions = 256
 
 // abortAfter is the default of threshold.Condition.After, the time before which a condition does not abort the job. The
@@ -43,8 +43,8 @@ var (
 	quantileForm  = regexp.MustCompile(`^p\s*\(?\s*([0-9]{1,2}(?:\.[0-9]{1,4})?)\s*\)?$`)
 )
 
-// ParseCondition parses a condition. The part of the job that it names is checked later by Resolve, which knows the
-// job.
+// ParseCondition parses a threshold condition, such as "p95{login} < 400ms or abort". The part of the job that the
+// braces name is checked later by Resolve, which knows the job.
 func ParseCondition(text string) (c threshold.Condition, err error) {
 	text = strings.NewReplacer("≤", "<=", "≥", ">=").Replace(strings.TrimSpace(text))
 	if end := abortForm.FindStringSubmatchIndex(text); end != nil {
@@ -78,7 +78,7 @@ func ParseCondition(text string) (c threshold.Condition, err error) {
 // iterationPrefix before the name of a response time metric selects the duration of whole iterations instead.
 const iterationPrefix = "iteration_"
 
-// parseName sets the figure of a condition.
+// parseName sets the metric of a condition from its name, such as p95.
 func parseName(c *threshold.Condition, name string) (err error) {
 	plain := strings.ToLower(name)
 	if ours, known := otherFigures[plain]; known {
@@ -135,11 +135,13 @@ func parseLimit(c *threshold.Condition, text string) error {
 	return nil
 }
 
-// checkPossible returns an error if the condition can never hold, or if it is only known at the end whether it does.
+// checkPossible returns an error if the condition can never hold, or if it is to abort the job although it can be
+// decided only at the job's end.
 func checkPossible(c *threshold.Condition) error {
 	_, limit, _ := strings.Cut(c.Bound, " ")
 	isShare := c.Figure == threshold.ErrorRate || c.Figure == threshold.SuccessRate || c.Figure == threshold.SentRate
-	// A request counts when it has ended, so the rate is too low while other requests wait for their responses.
+	// A rate per second is treated like a count. A request counts only when it has ended, so the rate is too low while
+	// requests wait for their responses.
 	isCount := c.Figure == threshold.Errors || c.Figure == threshold.Requests || c.Figure == threshold.PerSecond
 	switch {
 	case c.Operator == "<" && c.Limit == 0:
@@ -152,8 +154,8 @@ func checkPossible(c *threshold.Condition) error {
 	return nil
 }
 
-// ThresholdsOf returns thresholds for a job of which only the names and tags of the workflows are known: the
-// conditions, and the defaults of a job file.
+// ThresholdsOf returns the default thresholds of a job file plus the given conditions, for a job of which only the
+// names and tags of the workflows are known.
 func ThresholdsOf(workflows []string, tags []threshold.WorkflowTags, conditions []string) (threshold.Set, error) {
 	job, err := Request{URL: "http://127.0.0.1/", Rate: "1/s", For: "1s"}.Job()
 	if err != nil {

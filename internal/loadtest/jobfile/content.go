@@ -42,8 +42,9 @@ type credentials struct {
 // compressed is a target whose responses may be compressed.
 type compressed load.Target
 
-// imply adds a header that follows from another key, or the method if name is empty. A header in the job file takes
-// precedence, and suppresses the implied header if its value is empty.
+// imply notes a header that follows from another key of the job file, as Content-Type follows from json. If name is
+// empty, value is the implied HTTP method. A header that the job file states takes precedence; if its value is empty,
+// the header is not sent at all.
 func (r *reader) imply(name, value string) {
 	r.implied = append(r.implied, load.Header{Name: name, Value: value})
 }
@@ -71,7 +72,8 @@ func (r *reader) complete(path string, t *load.Target) {
 	}
 }
 
-// usualRedirects is a redirect limit that suffices to sign on at another host and to come back.
+// usualRedirects is the redirect limit of a request that names hosts for redirects, but no limit. It suffices to log in
+// at another host and to come back.
 const usualRedirects = 10
 
 // body reads the body of a request.
@@ -110,8 +112,9 @@ func literalUnlessText(data []byte) []byte {
 	return bytes.ReplaceAll(data, []byte("${"), []byte("${!"))
 }
 
-// jsonText returns a value of the file in JSON; values for its placeholders keep their types. A text that is a JSON
-// object or array itself is taken as it is.
+// jsonText converts a value of the job file to JSON. A string that already contains a JSON object or array is taken as
+// it is. typed reports that the value was converted, so that values inserted for its placeholders keep their JSON
+// types.
 func jsonText(path string, n yamlfile.Node) (body []byte, typed bool, err error) {
 	text, isText := n.Text()
 	if start := strings.TrimSpace(text); isText && (strings.HasPrefix(start, "{") || strings.HasPrefix(start, "[")) {
@@ -128,7 +131,7 @@ func jsonText(path string, n yamlfile.Node) (body []byte, typed bool, err error)
 // placeholder matches ${...}, whose value is encoded when it is inserted.
 var placeholder = regexp.MustCompile(`\$\{[^}]*\}`)
 
-// form returns names and texts as the body of a form.
+// form encodes a mapping of names to strings as the body of a URL-encoded form.
 func (r *reader) form(path string, n yamlfile.Node) ([]byte, error) {
 	var fields []load.Header
 	if err := r.headers(path, n, &fields); err != nil {
@@ -188,13 +191,14 @@ func (r *reader) authorize(text string, to credentials) error {
 	return nil
 }
 
-// conditions are the checks of one kind.
+// conditions is the destination for one kind of response check, such as the checks of headers.
 type conditions struct {
 	target *load.Target
 	kind   load.CheckKind
 }
 
-// check reads the checks of one kind: names with texts, or a text or a list of them.
+// check reads the response checks of one kind. For JSON and header checks, n maps names to expected values. For other
+// kinds, n is a string or a list of strings.
 func (r *reader) check(path string, n yamlfile.Node, to conditions) error {
 	add := func(name, want string) {
 		to.target.Checks = append(to.target.Checks, load.Check{Kind: to.kind, Name: name, Want: want})

@@ -18,8 +18,8 @@ type sharedFile struct {
 	columns []string
 	parsed  *datafile.File        // nil if the file is too large, or if another file was parsed since
 	isLarge bool                  // the file cannot be sent with a job, whichever columns are used
-	packed  map[string]rows.Table // by the columns in use; the index, if these columns are too large
-	index   rows.Table            // zero until it is needed
+	packed  map[string]rows.Table // by the columns in use; it has index instead if these columns are too large
+	index   rows.Table            // refers to the rows in the file, without containing them; zero until it is needed
 }
 
 // sharedFile returns the data file with this name and these options.
@@ -40,8 +40,8 @@ func (r *reader) sharedFile(name string, options datafile.Options) *sharedFile {
 	return found
 }
 
-// table returns the rows for a job, without columns if none is needed. The rows of a large file stay in it. needed
-// returns a filter for the columns, or nil for all of them.
+// table returns the rows for a job, or the zero Table if no column is needed. For a large file it returns only an
+// index, and the rows stay in the file. needed returns a filter for the columns, or nil for all of them.
 func (f *sharedFile) table(needed func(columns []string) func(column string) bool) (rows.Table, error) {
 	if f.columns == nil {
 		if err := f.parse(); err != nil {

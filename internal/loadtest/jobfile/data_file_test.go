@@ -10,7 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// parseWorkflowsWithData parses a job with a workflow for each pair of data and query, next to these files.
+// parseWorkflowsWithData writes files to a folder, and parses a job in that folder. Each element of workflows has the
+// YAML of a workflow's data setting, and the query of its URL.
 func parseWorkflowsWithData(t *testing.T, files map[string]string, workflows ...[2]string) *Job {
 	folder, text := t.TempDir(), "name: shop\ntarget: http://127.0.0.1:8080/\nrate: 60/s\nduration: 1s\nworkflows:\n"
 	for name, data := range files {

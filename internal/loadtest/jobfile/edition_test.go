@@ -11,7 +11,8 @@ import (
 )
 
 // A node of the previous release ignores fields that it does not know, so it must not get a job that it would
-// misinterpret.
+// misinterpret. Such a job needs a higher edition (version of the job format). The table maps the keys of a workflow to
+// the feature that needs the higher edition, or to "" if none does.
 func TestOnlyJobsThatOldNodesWouldMisreadNeedNewerNodes(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "a.csv"), []byte("id\n1\n2\n"), 0o600))

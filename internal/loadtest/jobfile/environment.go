@@ -25,10 +25,10 @@ const (
 //	${env.NAME:-default}   the default if the variable is not set, or empty
 //	${secrets.NAME}        the variable's value, which is shown nowhere: it stays a placeholder until it is sent
 //
-// In requests, values are encoded for their place, like those of earlier workflows.
+// In a request, a value is escaped for the part that contains it, such as the URL or a JSON body.
 type environment struct {
 	lookup  func(name string) (string, bool)
-	names   []string     // workflow and step names; if one is "env", then "env.x" is its value
+	names   []string     // workflow and step names; a name "env" or "secrets" hides that prefix
 	secrets []load.Value // the secrets used so far, named by their placeholders
 }
 
@@ -88,7 +88,8 @@ func (e *environment) secret(name string) (string, error) {
 	return value, nil
 }
 
-// encoded registers a text that contains a secret as a secret of its own, and returns the placeholder for the text.
+// encoded registers a text that is derived from a secret, such as a Base64 form, as a secret of its own, and returns
+// the placeholder for the text.
 func (e *environment) encoded(text string) string {
 	isSame := func(s load.Value) bool { return s.Value == text }
 	// Reuse an equal secret: many steps may share it, and the number of a job's secrets is limited.
@@ -117,7 +118,8 @@ func (e *environment) insert(text string) (out string, secret bool, err error) {
 	return out, secret, err
 }
 
-// fill replaces the variables in a request. Secrets remain placeholders. The error is a *jobspec.Error.
+// fill replaces the variables in a request, whose path in the file is at. Secrets remain placeholders. The error is a
+// *jobspec.Error.
 func (e *environment) fill(at string, t *load.Target) (err error) {
 	find := func(field string) func(string) (string, bool) {
 		return func(inside string) (string, bool) {
@@ -139,7 +141,8 @@ func (e *environment) fill(at string, t *load.Target) (err error) {
 	body = body.FillKnown(e.is, find("body"))
 	t.Body, t.Uploads = body.Body, body.Uploads
 	for _, name := range t.IterationPlaceholders() {
-		if err == nil && e.is(name) && strings.HasPrefix(name, ofEnvironment) { // only a failed conversion leaves it
+		// Still there only if |number has failed.
+		if err == nil && e.is(name) && strings.HasPrefix(name, ofEnvironment) {
 			err = &jobspec.Error{Field: at + ".http", Text: "${" + name + "|number}: must be a number, like 7 or 12.50"}
 		}
 	}

@@ -10,11 +10,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
+// parseWithKeys parses a job with some thresholds, whose only workflow has some more YAML keys.
 func parseWithKeys(keys, thresholds string) (*Job, error) {
 	return Parse("job.yaml", []byte("{name: a, target: builtin, thresholds: ["+thresholds+"], "+
 		"workflows: [{name: buy, users: 2, duration: 1s, "+keys+"}]}"))
 }
 
+// A workflow that runs a Go function ignores some HTTP settings, and each of these gets a warning.
 func TestSettingsThatAFunctionIgnoresAreNamed(t *testing.T) {
 	job, err := parseWithKeys("function: buy, http: {insecure: true, retries: 2, redirects: 0, body: a}, "+
 		"checks: {status: 200, body: Thanks}", "")

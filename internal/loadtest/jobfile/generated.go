@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// generate prepares a workflow for values that are different in each iteration, if its requests use any. Package
-// jobspec validates their names, together with all other placeholders.
+// generate prepares a workflow whose requests use generated values, such as ${uuid()}, which are different in each
+// iteration. Package jobspec validates their names, together with all other placeholders.
 func (j *Job) generate(w *protocol.WorkflowSpec) {
 	if strings.HasPrefix(w.Engine, load.FunctionPrefix) {
 		return
@@ -36,7 +36,8 @@ func (j *Job) generate(w *protocol.WorkflowSpec) {
 	}
 }
 
-// isOfWorkflow reports whether a name refers to a workflow's value, as "now.iso" does if a workflow is called "now".
+// isOfWorkflow reports whether a name refers to a value that a workflow provides, as "now.iso" does if a workflow is
+// called "now".
 func (j *Job) isOfWorkflow(name string) bool {
 	if strings.ContainsAny(name, "(+ ") {
 		return false
@@ -45,7 +46,7 @@ func (j *Job) isOfWorkflow(name string) bool {
 	return slices.ContainsFunc(j.Spec.Workflows, isOf)
 }
 
-// pause is a think time, which may be random.
+// pause points to the fields that receive a think time, which may be random.
 type pause struct {
 	mean   *time.Duration
 	spread *load.Spread

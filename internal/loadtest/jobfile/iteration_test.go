@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/steps"
 )
 
+// iterations is the beginning of a job file, to which tests append the keys of its workflow.
 const iterations = `name: shop
 target: http://127.0.0.1:8080/
 workflows:
@@ -65,7 +66,7 @@ http: {headers: {X-A: "1", X-B: "1"}, timeout: 3s, insecure: true}`)
 	require.False(t, table.Once)
 }
 
-func TestARequestMayUseARowWithoutSteps(t *testing.T) {
+func TestWorkflowWithoutStepsMayUseADataRow(t *testing.T) {
 	job, err := parseWithFile(t, "ann\nbob\n", `
 data: {file: users.csv, columns: [user name]}
 http: {url: '/${user name}'}`)

@@ -46,7 +46,7 @@ type Job struct {
 
 	target string   // prefix of URLs that start with a slash
 	seed   uint32   // seed of random values; 0: they differ from run to run
-	shared workflow // holds the load that workflows share
+	shared workflow // the load settings at the top of the file, which the workflows divide among themselves
 }
 
 // Require adds conditions to the job's thresholds.
@@ -140,6 +140,7 @@ func Read(path string) (*Job, error) { return readFile(path, false) }
 // duration, and may have up to MaxJourneySteps steps.
 func ReadJourneys(path string) (*Job, error) { return readFile(path, true) }
 
+// readFile reads a job file. loadless says that its workflows need no rate, users or duration; see ReadJourneys.
 func readFile(path string, loadless bool) (*Job, error) {
 	name, data, err := yamlfile.Read(path, os.Stdin)
 	if err != nil {

@@ -107,7 +107,7 @@ func TestWorkflowsWaitForOthersAndUseWhatThoseProvide(t *testing.T) {
 	}, spec.Workflows[2].Target.Provide)
 }
 
-func TestTheExamplesAreRight(t *testing.T) {
+func TestTheExampleJobFilesAreValid(t *testing.T) {
 	files, err := filepath.Glob("../../../testdata/jobs/*.yaml")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
@@ -176,18 +176,21 @@ workflows:
 // second returns the job file in the constant good with a second workflow, which begins on line 16.
 func second(lines string) string { return good + "  - " + lines + "\n" }
 
+// whole has the required keys of a workflow named b. A test case appends one more key, which is on line 19.
 const whole = "name: b\n    rate: 1/s\n    duration: 1s\n    "
 
 // mistake is an invalid file with the expected error.
 type mistake struct{ file, want string }
 
+// Parts of the list of keys under http, as error messages print it.
 const (
 	bodyKeys     = "body, json, form, multipart, body_file, basic, bearer, compressed, "
 	redirectKeys = "redirects, redirect_hosts, retries, resolve, proxy, ca, insecure, "
 	laterKeys    = "certificate, key, version, keep_alive, connections, max_answer"
 )
 
-var ofForm = []mistake{
+// syntaxMistakes have invalid YAML, or unknown or duplicate keys.
+var syntaxMistakes = []mistake{
 	{"", "f: empty: `windtunnel init` prints a job file to start from"},
 	{"name: [", "f:2:1: a value is missing here, or a [ or { before it is not closed"},
 	{"name: a\nname: b\n", `f:2:1: name: duplicate key, first in line 1`},
@@ -215,7 +218,7 @@ var ofForm = []mistake{
 		"f:19:28: workflows[1].http.headers.a: duplicate key, first in line 19"},
 }
 
-var ofWhatIsMissing = []mistake{
+var missingKeys = []mistake{
 	{"target: builtin\n", "f:1:1: name: missing: write name: checkout"},
 	{"name:\ntarget: builtin\n", "f:1:1: name: missing: write name: checkout"},
 	{"name: a\n", "f:1:1: workflows: missing: a job has at least one"},
@@ -225,7 +228,7 @@ var ofWhatIsMissing = []mistake{
 	{second("name: b\n    rate: 1/s"), "f:16:5: workflows[1].duration: missing: write duration: 30s"},
 }
 
-var ofKind = []mistake{
+var typeMistakes = []mistake{
 	{"name: {a: b}\n", "f:1:7: name: must be one value"},
 	{"name: a\nworkflows: 7\n", `f:2:12: workflows: "7": must be a list, like [7]`},
 	{"name: a\nworkflows: [x]\n", `f:2:13: workflows[0]: "x": must be keys with values: name, rate, duration, ` +
@@ -243,7 +246,7 @@ var ofKind = []mistake{
 		"line 19 has a no-break space (U+00A0), which may be meant as a space"},
 }
 
-var ofValues = []mistake{
+var valueMistakes = []mistake{
 	{strings.Replace(good, "1m", "60", 1), `f:4:11: deadline: "60": has no unit: write 60s, 60m or 60ms`},
 	{strings.Replace(good, "1m", "1x", 1),
 		`f:4:11: deadline: "1x": must be a time with its unit, like 250ms, 10s or 1m30s`},
@@ -288,7 +291,8 @@ var ofValues = []mistake{
 		`f:16:15: lost_workers: "ignore": must be one of redispatch, degrade, fail`},
 }
 
-var ofOrder = []mistake{
+// dependencyMistakes are in the keys by which a workflow waits for another workflow, or uses its values.
+var dependencyMistakes = []mistake{
 	{second(whole + "after: steady"), `f:19:12: workflows[1].after: "steady": must be a list, like [steady]`},
 	{second(whole + "after: [stedy]"), `f:19:13: workflows[1].after[0]: "stedy": no workflow has that name`},
 	{second(whole + "after: [b]"),
@@ -314,7 +318,7 @@ var ofOrder = []mistake{
 
 // Every error has a position and a correction.
 func TestEveryMistakeIsReportedWithPlaceKeyAndWhatToWrite(t *testing.T) {
-	for _, c := range slices.Concat(ofForm, ofWhatIsMissing, ofKind, ofValues, ofOrder) {
+	for _, c := range slices.Concat(syntaxMistakes, missingKeys, typeMistakes, valueMistakes, dependencyMistakes) {
 		job, err := Parse("f", []byte(c.file))
 		assert.Nil(t, job)
 		assert.EqualError(t, err, c.want, "%s", c.file)

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// MaxJourneySteps is the number of steps that a workflow may have for ReadJourneys. Such a workflow is never sent to a
-// worker, so the size limits of messages do not apply.
+// MaxJourneySteps is the maximum number of steps in a workflow that ReadJourneys reads, for `windtunnel races`. Such a
+// workflow is never sent to a worker, so the size limits of messages do not apply.
 const MaxJourneySteps = 1000
 
 // validateJourneys is like jobspec.Validate, but accepts workflows that have too many steps or values for a worker. It

@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A journey, the input of windtunnel races, is a job file that may have more steps and values than a workflow of a load
+// test.
 func TestAJourneyMayBeLongerThanAWorkflow(t *testing.T) {
 	journey := func(pairs int, last string) []byte {
 		var b strings.Builder

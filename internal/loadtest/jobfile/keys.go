@@ -19,14 +19,14 @@ type key[T any] struct {
 
 	example  string // a value in YAML
 	def      string // the default
-	byGate   bool   // the gate applies the default, not the reader
+	byGate   bool   // the gate applies def, so parsing the file leaves the field zero
 	without  string // what happens without the key, if no value describes it
 	required bool
 	// shorthand is set if this key's value may replace the mapping of its group: "thresholds: [...]" stands for
 	// "thresholds: {require: [...]}".
 	shorthand bool
-	usual     bool // optional, but not commented out in the template
-	bounds    string
+	usual     bool   // optional, but not commented out in the template
+	bounds    string // the allowed values, as text for the manual
 	text      string // one line, for `init` and --help
 }
 
@@ -140,6 +140,7 @@ var verdictKeys = []key[Job]{
 	},
 }
 
+// The values of key.bounds for a duration and for a percentage.
 var (
 	durations = jobspec.FormatDuration(jobspec.MinDuration) + " to " + jobspec.FormatDuration(jobspec.MaxDuration)
 	shares    = "0% to 100%"

@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// multipart sets the body of a target to a multipart form, and returns the content type. n maps field names to a part
-// or a list of parts. n may also be a list of such mappings, in which a name can recur after other names.
+// multipart sets the body of the request t to a multipart form, and returns the content type. n maps field names to a
+// part or a list of parts. n may also be a list of such mappings, in which a name can recur after other names.
 func (r *reader) multipart(path string, n yamlfile.Node, t *load.Target) (kind string, err error) {
 	body := bodyOf{t}
 	to := multipart.NewWriter(body)
@@ -64,9 +64,11 @@ func (r *reader) multipart(path string, n yamlfile.Node, t *load.Target) (kind s
 // laterParts is how many bytes of a body are reserved for the parts that follow a file.
 const laterParts = 16 << 10
 
+// partForm is the error message for a part that has none of the allowed forms.
 const partForm = "must be a text, or {file: PATH} or {text: TEXT} with name and type if needed"
 
-// part writes a part of a form: a text, or {file: PATH} or {text: TEXT} with the name of a file and a type.
+// part writes a part of a form. n is a plain text, {file: PATH} or {text: TEXT}. The two mappings may also have the
+// keys name and type, for the part's file name and content type.
 func (r *reader) part(path string, n yamlfile.Node, field string, to *multipart.Writer, body bodyOf) error {
 	text, isText := n.Text()
 	if !isText && !n.IsMapping() {
@@ -105,7 +107,7 @@ func (r *reader) part(path string, n yamlfile.Node, field string, to *multipart.
 	return err
 }
 
-// completePart checks the keys of a part, and adds the keys that follow from the name of its file.
+// completePart checks the keys of a part. For a file, it derives the missing keys name and type from the file's path.
 func (r *reader) completePart(path string, n yamlfile.Node, keys map[string]string) error {
 	_, isFile := keys["file"]
 	_, isText := keys["text"]

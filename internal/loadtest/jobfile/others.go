@@ -18,6 +18,7 @@ var otherKeys = map[string]string{
 	"http":     "write it in each workflow; an anchor under a key that starts with x- saves repeating it",
 }
 
+// neededUsers is the hint for k6's keys that size the pool of virtual users for a rate.
 const neededUsers = "leave it out: a rate has as many requests in flight as it needs"
 
 // otherFigures maps the metrics of k6 to a hint on what to write instead.

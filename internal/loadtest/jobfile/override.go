@@ -17,7 +17,7 @@ type Override struct{ Rate, For, Users, Iterations string }
 // parsed is an Override whose values have been parsed. Zero fields change nothing.
 type parsed struct {
 	rate  load.Rate
-	takes time.Duration
+	takes time.Duration // the value of --for
 	users uint64
 
 	iterations uint32
@@ -97,6 +97,7 @@ func (o Override) parse() (p parsed, err error) {
 func (p *parsed) replace(plan load.Plan) (load.Plan, error) {
 	constant := !plan.Closed && len(plan.Stages) == 0 ||
 		plan.Closed && len(plan.Stages) == 1 && plan.Stages[0].From == plan.Stages[0].To
+	// level is the new rate or number of users, or 0 if it stays as it is.
 	level := p.rate.Count
 	if plan.Closed {
 		level, plan.Iterations = p.users, cmp.Or(p.iterations, plan.Iterations)

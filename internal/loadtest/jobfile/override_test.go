@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
+// overridden parses a job with the given workflows, and applies the flags in o. It also returns the notes for the user.
 func overridden(t *testing.T, workflows string, o Override) (*Job, []string, error) {
 	t.Helper()
 	job, err := Parse("job.yaml", []byte(`{name: a, target: "http://a", warm_up: 5s, thresholds: {require: [p95 < 1s]},

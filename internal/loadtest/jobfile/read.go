@@ -27,7 +27,7 @@ type reader struct {
 	weights     []uint32 // the weight of each workflow in sharing
 	warnings    []string
 	sharedFiles []*sharedFile
-	loadless    bool // a workflow needs no load; see ReadJourneys
+	loadless    bool // workflows may omit their rate, users and duration; see ReadJourneys
 }
 
 func (r *reader) has(path string) bool {
@@ -48,7 +48,7 @@ func (r *reader) locate(err error) error {
 	return r.nodes[path].Errorf(mistake.Field, "%s", mistake.Text)
 }
 
-// read reads a mapping whose keys are in a table.
+// read reads the YAML mapping n into to, by a table of its keys. at is the path of the mapping in the file.
 func read[T any](r *reader, at string, n yamlfile.Node, keys []key[T], to *T) error {
 	for _, k := range keys {
 		if k.def != "" && !k.byGate {
@@ -105,7 +105,8 @@ func readUnder[T any](r *reader, at, prefix string, n yamlfile.Node, keys []key[
 	return nil
 }
 
-// shorthandOf returns the key whose value may stand in place of a group's mapping, or nil.
+// shorthandOf returns the key whose value may stand in place of a group's mapping, or nil. A group is a key with nested
+// keys, such as "windows" for "windows.size".
 func shorthandOf[T any](group string, keys []key[T]) *key[T] {
 	for i := range keys {
 		if keys[i].shorthand && strings.HasPrefix(keys[i].name, group+".") {

@@ -54,6 +54,7 @@ func TestStagesOfFlagsReplaceRateAndDuration(t *testing.T) {
 	require.EqualError(t, err, `--stages: "30s:100": `+stageForm)
 }
 
+// announced returns the header that announces a body of this content type.
 func announced(kind string) []load.Header { return []load.Header{{Name: "Content-Type", Value: kind}} }
 
 func TestFurtherFlagsAreKeysOfAJobFile(t *testing.T) {

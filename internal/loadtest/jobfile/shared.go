@@ -37,21 +37,21 @@ func sharedKeys() (keys []key[Job]) {
 // hasShared reports whether the job has a load that workflows share. It looks at the YAML, because the keys of that
 // load may follow the workflows in the file, and so may not have been read yet.
 func (r *reader) hasShared() bool {
-	pairs, _ := r.nodes[""].Pairs() // an error has been reported
+	pairs, _ := r.nodes[""].Pairs() // an error was already reported when the file was read
 	return slices.ContainsFunc(pairs, func(p yamlfile.Pair) bool {
 		return slices.Contains([]string{"rate", "stages", "users"}, p.Key) && !p.Value.Empty()
 	})
 }
 
-// checkLoad checks the load of a workflow. If it has none and the job has a shared load, it notes the workflow as
-// sharing that load.
+// checkLoad checks the load of workflow i, whose path in the file is at. If the workflow has no load and the job has a
+// shared load, it notes the workflow as sharing that load.
 func (r *reader) checkLoad(i int, at string, n yamlfile.Node, w *workflow) error {
 	hasOwn := slices.ContainsFunc(planKeys, func(name string) bool { return r.has(join(at, name)) })
 	if !hasOwn && r.hasShared() {
 		r.sharing, r.weights = append(r.sharing, i), append(r.weights, w.weight)
 		return nil
 	}
-	if !hasOwn && r.loadless {
+	if !hasOwn && r.loadless { // journeys of `windtunnel races` need no load
 		w.Plan.Rate, w.Plan.Duration = load.Rate{Count: 1, Per: time.Second}, time.Second
 		return nil
 	}

@@ -16,7 +16,7 @@ import (
 // stages are the stages of a plan whose rate changes.
 type stages load.Plan
 
-// users are the users of a closed plan: one number, or stages.
+// users are the users of a closed plan, in which each user waits for its responses: one number, or stages.
 type users load.Plan
 
 // arrivals is how requests are spread over time: evenly, or at random.
@@ -44,7 +44,7 @@ func parseUsers(text string) (load.Rate, error) {
 	return load.PerSecond(uint64(n)), nil
 }
 
-// parseStage parses "0..100/s:30s", "100/s:1m" and "0/s..100/s for 30s".
+// parseStage parses "0..100/s:30s", "100/s:1m" and "0/s..100/s for 30s". form is the error for any other syntax.
 func parseStage(text string, parse level, form string) (s stage, err error) {
 	text = strings.TrimSpace(text)
 	rates, takes := text, ""

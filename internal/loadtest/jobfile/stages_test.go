@@ -94,7 +94,7 @@ func TestUsersAreReadAsPeopleWriteThem(t *testing.T) {
 	}
 }
 
-func TestRandomArrivalsDependOnTheNamesOnly(t *testing.T) {
+func TestTheSeedOfPoissonArrivalsFollowsFromTheWorkflowName(t *testing.T) {
 	seed := func(workflow, arrivals string) uint64 {
 		job, err := Parse("f", []byte("name: j\ntarget: builtin\nworkflows:\n  - {name: "+workflow+
 			", rate: 1/s, duration: 1s, arrivals: "+arrivals+"}\n"))

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// checkCounted returns an error if a condition needs the figures of a step that is not counted separately.
+// checkCounted returns an error if a threshold condition needs the statistics of a step that has none of its own. Only
+// the first stats.MaxSteps steps of a workflow are counted separately.
 func (j *Job) checkCounted(c *threshold.Condition) error {
 	for i := range j.Spec.Workflows {
 		w := &j.Spec.Workflows[i]

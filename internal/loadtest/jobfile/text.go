@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// row is the description of a key, independent of the type to which it belongs.
+// row describes a key of the job file for the template and the manual. Its fields mean the same as in key, except for
+// kind, which is the result of kindOf. Unlike key, it has no type parameter.
 type row struct {
 	name, kind, example, def, without, bounds, text string
 	required, usual                                 bool
@@ -30,7 +31,7 @@ func describe[T any](keys []key[T]) []row {
 	return all
 }
 
-// kindOf returns the description of a value's format.
+// kindOf describes the format of a value for the manual. to is a pointer to the value's field, or a wrapper of it.
 func kindOf(to any) string {
 	switch to := to.(type) {
 	case *string, *word, *statuses, *separator, *method, *[]byte:

@@ -53,7 +53,7 @@ var withoutExample = strings.Fields(`datacenters deadline extensions extension r
 	data.columns data.separator data.encoding data.keep_commas`)
 
 // This test only parses the jobs; the tests of the docs run them.
-func TestJobsOfThePagesAreValidAndShowEveryKey(t *testing.T) {
+func TestJobsInTheDocsAreValidAndShowEveryKey(t *testing.T) {
 	t.Setenv("SHOP_TOKEN", "secret")
 	folder, all := t.TempDir(), ""
 	for _, name := range []string{page, "../../../docs/load/jobs.md"} {
@@ -125,6 +125,8 @@ func TestExamplesAndBoundsMatchTheReader(t *testing.T) {
 	})
 }
 
+// checkKeys checks the example and the bounds of each key. at is the prefix of the keys' names in errors, and file
+// builds a job file around the lines of a mapping.
 func checkKeys[T any](t *testing.T, keys []key[T], at string, file func(lines string) string) {
 	t.Helper()
 	name := besideFiles(t)
@@ -134,6 +136,7 @@ func checkKeys[T any](t *testing.T, keys []key[T], at string, file func(lines st
 		parse := func(value string) error {
 			lines := ""
 			for _, other := range keys {
+				// These keys belong to a closed model, which needs users instead of a rate.
 				closed := slices.Contains([]string{"users", "pause", "iterations"}, k.name)
 				replaced := other.name == "duration" && k.name != "stages" ||
 					other.name == "rate" && k.name != "stages" && !closed || other.name == "users" && closed
@@ -186,7 +189,7 @@ func besideFiles(t *testing.T) string {
 	return filepath.Join(folder, "job.yaml")
 }
 
-// beyond returns values just outside two bounds.
+// beyond returns the values just below low and just above high. to points to a variable of the key's type.
 func beyond(t *testing.T, to any, low, high string) (values []string) {
 	t.Helper()
 	for i, bound := range []string{low, high} {

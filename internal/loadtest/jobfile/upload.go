@@ -13,10 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// bodyOf appends to the body of a target.
+// bodyOf is an io.Writer that appends to the body of a target, which is the request that a workflow sends.
 type bodyOf struct{ *load.Target }
 
-// texts returns the parts of the body that are sent with the job.
+// texts returns the parts of the body that are sent with the job: the text before the first uploaded file, and the text
+// after each such file.
 func (b bodyOf) texts() []*[]byte {
 	all := []*[]byte{&b.Body}
 	for i := range b.Uploads {

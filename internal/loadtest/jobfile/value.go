@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// setText parses text into the value to which a key points. The error says what is allowed.
+// setText parses the text of a value in the job file, and stores the result where to points. The error says what is
+// allowed.
 func setText(to any, text string) (err error) {
 	switch to := to.(type) {
 	case *string:

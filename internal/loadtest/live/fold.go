@@ -39,8 +39,8 @@ func Fold(text string, width int) string {
 	return out.String()
 }
 
-// breakAt returns the space at which a line is broken, or -1. The last cell of a table moves as a whole, unless that
-// leaves most of the line empty.
+// breakAt returns the index of the space at which to break a line, or -1. It prefers a gap of two spaces, which
+// separates the cells of a table, unless that leaves most of the line empty.
 func breakAt(line string, width, indent int) int {
 	begin := len(line) - len(strings.TrimLeft(line, " "))
 	fits := cut(line, width+1)

@@ -71,6 +71,7 @@ func (s *Screen) Close() {
 // until its newline. Messages go to the given file, which may differ from the screen's file.
 func (s *Screen) Above(file io.Writer) io.Writer { return &above{screen: s, file: file} }
 
+// above is the writer that Screen.Above returns.
 type above struct {
 	screen *Screen
 	file   io.Writer

@@ -223,12 +223,12 @@ func shade(p *series.Point, at float64, level func(float64) float64) rune {
 	return ' '
 }
 
-// table has a row for each workflow, or datacenter, if there are several.
+// table returns a table with a row for each workflow, step or datacenter, if there are several.
 func (v *View) table(title string, lines []series.Line, width int) []string {
 	if len(lines) < 2 {
 		return nil
 	}
-	const figures = 42
+	const figures = 42 // the width of the four columns of numbers
 	room := width - figures
 	if room < 8 {
 		return nil

@@ -147,6 +147,7 @@ func workerMetrics(w *worker.Worker) func(emit func(prometheus.Metric)) {
 	}
 }
 
+// counters emits a node's counters. of is the name of its role.
 func counters(of string, all []role.Counter, emit func(prometheus.Metric)) {
 	for _, c := range all {
 		m := Metric{Name: "windtunnel_" + of + "_" + c.Name + "_total", Help: "See docs/reference/results.md."}

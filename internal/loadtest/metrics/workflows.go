@@ -12,12 +12,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// maxParts is how many workflows and steps have metrics, over all jobs of a gate. Each has 31 series.
+// maxParts is the maximum number of workflows and steps that have metrics, over all jobs of a gate. Each has 31 series.
 const maxParts = 500
 
 // part is a workflow or one of its steps, over all datacenters.
 type part struct {
-	requests, times tagged
+	requests, times tagged // the counter of requests, and the histogram of response times
 	labels          []string
 	counts          stats.Counts
 	sketch          *stats.Sketch

@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
+// scrapeParts returns the Prometheus metrics for the parts of jobs: their workflows and steps.
 func scrapeParts(t *testing.T, jobs ...gate.JobReport) string {
 	answer := httptest.NewRecorder()
 	Handler(Node{name: "g", collect: func(emit func(prometheus.Metric)) { partMetrics(jobs, emit) }}).

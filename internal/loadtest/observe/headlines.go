@@ -34,8 +34,8 @@ type row struct {
 	busy     bool              // that reading has not ended
 	keep     time.Time         // until when headline is current
 	final    bool              // headline is current for ever
-	asked    time.Time
-	polls    polls
+	asked    time.Time         // when a caller last asked for the headline
+	polls    polls             // the history of the job's status, which tells whether it is current
 }
 
 // NewHeadlines returns a reader of headlines. Nothing else may follow jobs with the client.

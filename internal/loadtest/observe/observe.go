@@ -41,10 +41,10 @@ type Job struct {
 	gate     *client.Client
 	session  *client.Session
 	criteria criteria.Criteria
-	course   *series.Recorder
+	course   *series.Recorder // records the job's time series
 
 	mu    sync.Mutex // guards polls
-	polls polls
+	polls polls      // what the polls of the gate have shown so far
 }
 
 // Watch returns the job of a session that already records its time series in course.
@@ -134,6 +134,7 @@ func (j *Job) finalDocument() *results.Document {
 	return d
 }
 
+// ending collects the job's result, status and time series, from which package outcome makes a document.
 func (j *Job) ending(r *protocol.JobResult, status protocol.JobStatus) *outcome.Ending {
 	e := &outcome.Ending{
 		Result: r, Status: status, Started: j.Started, Course: j.course, Windtunnel: version.String(),

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// staleAfter is how old figures may be before a view says so.
+// staleAfter is how old a job's figures may be before the live view marks them as stale.
 const staleAfter = 5 * time.Second
 
 // polls is what the polls of a gate have shown of a job so far.

@@ -22,11 +22,11 @@ func TestFiguresAreStaleWhenTheGateOrAllWorkersAreSilent(t *testing.T) {
 	fullDisk.LedgerFailing = time.Minute
 	var p polls
 	for _, poll := range []struct {
-		at, silence time.Duration // in seconds; silence is the session's
+		at, silence time.Duration // in seconds; silence is how long the client has received no message
 		status      protocol.JobStatus
 		err         error
-		pushed      uint64
-		want        string
+		pushed      uint64 // the version of the newest status that the gate has pushed
+		want        string // a part of the reason why the figures are stale; "" if they are current
 	}{
 		{at: 0, status: queued},
 		{at: 60, status: queued},

@@ -27,6 +27,7 @@ func read(answer *http.Response, now time.Time) (warning string, err error) {
 	body, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // so that the connection can be used again
 	isMessage := strings.HasPrefix(answer.Header.Get("Content-Type"), "application/x-protobuf")
 	if answer.StatusCode/100 == 2 {
+		// Field 1 is partial_success of the OTLP response. Its own fields are rejected_data_points and error_message.
 		if _, partial := field(body, 1); isMessage && len(partial) > 0 {
 			rejected, _ := field(partial, 1)
 			_, message := field(partial, 2)
@@ -72,8 +73,8 @@ func shown(text []byte) string {
 	return strings.TrimSpace(textfmt.Shorten(line, 1000))
 }
 
-// field returns a field of an encoded protobuf message. Responses are decoded by hand, because the packages with their
-// types would pull in all of grpc-gateway.
+// field returns a field of an encoded protobuf message: n if it is a varint, or text if it is length-delimited.
+// Responses are decoded by hand, because the packages with their types would pull in all of grpc-gateway.
 func field(message []byte, number protowire.Number) (n uint64, text []byte) {
 	for len(message) > 0 {
 		found, kind, size := protowire.ConsumeTag(message)

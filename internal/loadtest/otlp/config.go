@@ -135,6 +135,7 @@ func parsePairs(text string) (map[string]string, error) {
 	return pairs, nil
 }
 
+// certificates returns the TLS configuration. of returns the value and the full name of an OTLP environment variable.
 func certificates(of func(string) (string, string)) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if path, from := of("CERTIFICATE"); path != "" {

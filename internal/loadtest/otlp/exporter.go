@@ -29,8 +29,9 @@ type Exporter struct {
 	ended   chan struct{}
 	after   func(time.Duration) <-chan time.Time // time.After
 
-	taken    []*metricspb.Metric // the state that the collector has, for Delta
-	failures int                 // failed reports since the last success
+	// The totals that the collector has accepted; with Config.Delta, reports have the differences from them.
+	taken    []*metricspb.Metric
+	failures int // failed reports since the last success
 
 	busy      error // set if the collector has asked for no reports until busyUntil
 	busyUntil time.Time

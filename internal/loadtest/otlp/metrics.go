@@ -62,10 +62,10 @@ func Metrics() []Metric {
 	}
 }
 
-// report collects the points of one time.
+// report collects the data points of one export.
 type report struct {
 	job        *Job
-	start, now uint64
+	start, now uint64 // in ns since 1970
 	metrics    map[string]*metricspb.Metric
 }
 
@@ -114,6 +114,7 @@ func (j *Job) metrics(now time.Time) (all []*metricspb.Metric) {
 	return all
 }
 
+// outcomes adds a data point for each outcome in n. Here and below, at has the attributes of the data point.
 func (r *report) outcomes(m Metric, n *stats.Counts, at map[string]string) {
 	r.count(m, n.OK, at, "outcome", "ok")
 	r.count(m, n.Failed, at, "outcome", "failed")
@@ -141,6 +142,7 @@ func (r *report) find(m Metric) *metricspb.Metric {
 
 const cumulative = metricspb.AggregationTemporality_AGGREGATION_TEMPORALITY_CUMULATIVE
 
+// count adds a data point to a counter, with one more attribute, name=value.
 func (r *report) count(m Metric, n uint64, at map[string]string, name, value string) {
 	metric := r.find(m)
 	if metric.Data == nil {
@@ -152,6 +154,7 @@ func (r *report) count(m Metric, n uint64, at map[string]string, name, value str
 	})
 }
 
+// times adds a data point to a histogram of durations.
 func (r *report) times(m Metric, s *stats.Sketch, at map[string]string) {
 	metric := r.find(m)
 	if metric.Data == nil {
@@ -164,7 +167,8 @@ func (r *report) times(m Metric, s *stats.Sketch, at map[string]string) {
 	metric.GetExponentialHistogram().DataPoints = append(metric.GetExponentialHistogram().DataPoints, point)
 }
 
-// Buckets of a histogram. Each is 2.2 % wide at the maximum scale, like the bins of a sketch.
+// The limits of an exponential histogram. At the maximum scale each bucket is 2.2 % wide, like the bins of a
+// stats.Sketch.
 const (
 	maxScale   = 5
 	maxBuckets = 320

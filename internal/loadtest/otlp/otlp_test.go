@@ -34,7 +34,7 @@ func environment(pairs ...string) func(string) string {
 	}
 }
 
-func TestNothingIsSentUnlessSomebodyAsks(t *testing.T) {
+func TestExportIsOffUnlessAFlagOrVariableEnablesIt(t *testing.T) {
 	const endpoint, base = "OTEL_EXPORTER_OTLP_ENDPOINT", "http://127.0.0.1:4318"
 	for _, off := range [][]string{
 		{}, {"OTEL_SERVICE_NAME", "shop"}, {endpoint, base, "OTEL_SDK_DISABLED", "true"},
@@ -185,7 +185,8 @@ func answering(
 	return server.URL, received
 }
 
-// last sends the final state without waiting, and returns the pauses before each attempt and the problems.
+// last has an exporter send its last report, with sleeps that return at once. It returns the pause that the exporter
+// asked for before each attempt, and the problems that it reported.
 func last(t *testing.T, url string, env ...string) (pauses []time.Duration, problems []string) {
 	config, err := FromEnvironment(environment(env...), url)
 	require.NoError(t, err)
@@ -309,7 +310,7 @@ func TestBucketsContainTheirTimes(t *testing.T) {
 	}
 }
 
-func TestPageListsTheMetrics(t *testing.T) {
+func TestReferencePageListsTheMetrics(t *testing.T) {
 	const path, begin, end = "../../../docs/reference/results.md", "<!-- otlp: generated -->\n", "<!-- end -->"
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)

@@ -12,9 +12,11 @@ import (
 // a fixed form, from which all other viewers of the job reach the same verdict. Clients of all versions write this
 // form.
 
-// Unguarded is the prefix of the cancellation reason that a client gives when it cannot check the aborting thresholds.
+// Unguarded is the prefix of the cancellation reason that a client gives when it cannot check the thresholds that are
+// marked `or abort`.
 const Unguarded = "`or abort` cannot be checked"
 
+// byInterimSuffix ends the reason if the threshold was crossed by interim totals, which may lack some workers.
 const byInterimSuffix = ", by interim totals"
 
 // AbortReason returns the reason with which a client cancels a job whose threshold is crossed.
@@ -25,7 +27,8 @@ func AbortReason(crossed *results.Threshold, byInterim bool) string {
 	return crossed.Finding()
 }
 
-// recognizeAbort records that another client has aborted the job by one of the thresholds, if it has.
+// recognizeAbort parses the reason for a job's cancellation. If another client has aborted the job because of one of
+// the thresholds in t, it records that in e.
 func (e *Ending) recognizeAbort(t *threshold.Set) {
 	if e.Result.State != protocol.JobCancelled || e.Aborted != nil || e.Unguarded || e.Interrupted {
 		return

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// changesOf converts changes of the load to the format of results. It merges the changes that one request has made to
-// several workflows at the same moment.
+// changesOf converts changes of a running job's load, such as a new rate or a pause, to the format of results. It
+// merges the changes that one user command has made to several workflows at the same moment.
 func changesOf(all []protocol.WorkflowChange) (out []results.Change) {
 	for i, c := range all {
 		if i > 0 && all[i-1].Key == c.Key && all[i-1].Change == c.Change {

@@ -15,14 +15,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// Violated returns the first aborting condition that is crossed, or nil. It is called while the job runs. totals are
-// the newest totals that the gate has reported, or nil. Unlike the time series in course, they need neither windows nor
-// a ledger.
+// Violated returns the first threshold condition that is crossed and asks to abort the job, or nil. It is called while
+// the job runs. totals are the newest totals that the gate has reported, or nil. Unlike the time series in course, they
+// need neither windows nor a ledger.
 func Violated(t threshold.Set, course *series.Recorder, totals *measured.Totals) *results.Threshold {
 	return ViolatedByInterim(t, course, totals, false)
 }
 
-// interimSpread is how far apart the interim totals of two workers may end.
+// interimSpread is how far apart in time the interim totals of two workers may end. Interim totals are running sums
+// that workers report besides their windows; see measured.Interim.
 const interimSpread = 2 * time.Second
 
 // ViolatedByInterim is like Violated for totals with interim sums, which are newer than the time series in course. If
@@ -64,8 +65,8 @@ func SoFar(t threshold.Set, course *series.Recorder, totals *measured.Totals) (a
 	return all
 }
 
-// JudgeStep judges a step of a search for the highest rate by the range of a figure. A request that was sent more than
-// tolerance late shows a stall of the load generator.
+// JudgeStep judges a condition for one step of a search for the highest rate; a step is a period at one rate. A request
+// that was sent more than tolerance late shows a stall of the load generator.
 func JudgeStep(c *threshold.Condition, measured *series.Measured, tolerance time.Duration) results.Threshold {
 	f := recent(c.Of, measured)
 	if c.Iteration {
@@ -140,8 +141,9 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 }
 
 // judge decides a condition by the range of values that its figure can have. The condition holds if the whole range
-// meets the limit, is crossed if the whole range exceeds it, and is otherwise undecided. The range includes the
-// uncertainties with the given causes, or all uncertainties if no cause is given.
+// meets the limit, is crossed if the whole range exceeds it, and is otherwise undecided. An uncertainty is something
+// that widens the range, such as lost load; see uncertainty.go. The range includes the uncertainties with the given
+// causes, or all uncertainties if no cause is given.
 //
 // An uncertainty that the job tolerates leaves a pass intact, unless it may have caused the pass. No uncertainty turns
 // a crossed measurement into a pass.
@@ -165,7 +167,7 @@ func (p *part) judge(causes ...string) results.Threshold {
 			isTolerated = false
 		}
 		if isTolerated && (measured == threshold.Holds || u.code == exitcode.Incomplete && p.result.AcceptLost) {
-			continue // With accept_lost, the measured requests also decide a failure.
+			continue // With accept_lost in the job file, lost load leaves a failure intact, too.
 		}
 		decisive = decisive.Plus(gap)
 		if out.Cause == "" && c.Verdict(c.Range(&p.Known, decisive)) != measured {

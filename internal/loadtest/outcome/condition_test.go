@@ -88,11 +88,11 @@ func TestConditionsOfAJob(t *testing.T) {
 	r.Workflows[0].Steps[0].Service.Add(time.Second)
 	withRequests(r)
 	for _, c := range []struct {
-		text    string
+		text    string // the condition, as a job file has it
 		warmUp  time.Duration
 		crossed bool
-		seen    string
-		margin  string
+		seen    string // the measured value, as the summary shows it
+		margin  string // how far that value is from the limit
 	}{
 		{"p50 < 100ms", 0, false, "48ms", "52% below"},
 		{"p50{wf} < 40ms", 0, true, "48ms", "21% above"},
@@ -188,6 +188,7 @@ func TestPlansAreDescribed(t *testing.T) {
 	require.Equal(t, "5/s for 1m30s", loadText(load.Plan{Rate: load.PerSecond(5), Duration: 90 * time.Second}))
 }
 
+// Requests that a lost worker never sent lower the share of sent requests, also if the job has a warm-up.
 func TestLostLoadCountsWithAWarmUp(t *testing.T) {
 	r := result(protocol.JobCompleted)
 	r.Books.Lines[0].Planned += 100 // requests of a lost worker

@@ -15,20 +15,21 @@ type Ending struct {
 	Thresholds  []results.Threshold
 	Interrupted bool               // the user did not want to wait for the result
 	Aborted     *results.Threshold // the crossed threshold for which the run was cancelled
-	ByInterim   bool               // Aborted was crossed by interim totals, which may lack some workers
-	Unguarded   bool               // the run was cancelled because its aborting thresholds could not be checked
+	// The threshold in Aborted was crossed by interim totals, which may lack some workers.
+	ByInterim bool
+	Unguarded bool // the run was cancelled because the thresholds that abort it could not be checked
 
-	// What only the client knows, for results.json.
+	// The client alone knows these fields, which go into results.json.
 	Started    time.Time
 	Windtunnel string // the client's version
 	Plan       []results.Plan
 	WarmUp     time.Duration
-	Course     *series.Recorder
+	Course     *series.Recorder // the job's time series
 
 	// Highest is what a search for the highest rate has found; nil without a search. The other fields then describe
 	// the search's best step.
 	Highest *results.HighestRate
 
 	limitsErrors bool // a threshold limits the errors of the whole job; set by Judge
-	cut          cut  // zero unless Result has only the measured requests: see measuredPart
+	cut          cut  // set if Result was reduced to the measured requests, as without a warm-up; see measuredPart
 }

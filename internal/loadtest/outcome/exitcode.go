@@ -37,14 +37,14 @@ func (e *Ending) IsRefused() bool {
 	return e.Result.State == protocol.JobFailed && slices.ContainsFunc(e.Result.Workflows, isRefused)
 }
 
-// verdict returns the exit code and its reason. Evidence against the target takes precedence over any doubt about the
-// run.
+// verdict returns the exit code and its reason. Evidence against the target, the system under load, takes precedence
+// over any doubt about the run.
 func (e *Ending) verdict() (code int, reason string) {
 	r := e.Result
 	isCancelled := r.State == protocol.JobCancelled
 	isByUser := e.Aborted == nil && !e.Unguarded && (e.Interrupted || !isByGate(r.Message))
 	switch {
-	case e.Highest != nil:
+	case e.Highest != nil: // the job has searched for the highest sustainable rate
 		return e.highestCode(), HighestAnswer(e.Highest)
 	case isCancelled && isByUser, e.Interrupted && !r.State.Terminal():
 		return exitcode.Cancelled, "the run was cancelled"
@@ -127,7 +127,7 @@ func (e *Ending) missingLoad() string {
 	return why
 }
 
-// first explains the first crossed threshold of a kind. It returns "" if there is none.
+// first explains the first crossed (violated) threshold that satisfies is. It returns "" if there is none.
 func (e *Ending) first(is func(*results.Threshold) bool) string {
 	for i := range e.Thresholds {
 		if t := &e.Thresholds[i]; t.Crossed && is(t) {
@@ -147,7 +147,8 @@ func explain(t *results.Threshold) string {
 	return fmt.Sprintf("%s (%s is %s, limit %s)", t.Meaning, t.Name, t.Seen, t.Limit)
 }
 
-// isUndecided and the following functions classify crossed thresholds.
+// isUndecided and the following functions classify crossed thresholds. byGenerator selects the thresholds that are
+// about the load generator, not about the target.
 func isUndecided(t *results.Threshold) bool { return t.Undecided }
 func isCertain(t *results.Threshold) bool   { return t.Crossed && !t.Undecided && !t.Accepted }
 func byGenerator(t *results.Threshold) bool { return t.Name == sendLag || t.Name == noResources }
@@ -158,8 +159,8 @@ func blamesTarget(t *results.Threshold) bool {
 	return isCertain(t) && !t.Unmeasured && !byGenerator(t) && !isWorkerLost(*t)
 }
 
-// judged returns the counts and the generator delay of the requests after the warm-up. If these are not known, it
-// returns the figures of all requests.
+// judged returns the counts of the requests after the warm-up, and how late the load generator has sent them. If these
+// are not known, it returns the figures of all requests.
 func (e *Ending) judged(warmUp time.Duration) (stats.Counts, *stats.Sketch) {
 	if m := e.Result.Measured; m != nil && m.WarmUp == warmUp && !m.Inexact {
 		sum := series.MeasuredBy(m).Of("", "")

@@ -10,13 +10,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// figures are what was measured of a part of a job.
+// figures are the measurements of a part of a job, such as a workflow, a datacenter or a step. Threshold conditions are
+// checked against them. In this file, course is the recorded time series of the job.
 type figures struct {
 	threshold.Known
 	generator stats.Measures // the generator's delays and stalls in the workflows that have these requests
 	waiting   stats.Sketch   // how long requests in flight have waited so far
 	span      series.Span    // the time span from which Known.Span is computed
-	pooled    bool           // There are no figures, because a step is not counted separately.
+	// There are no figures, because a step is counted only together with others, under stats.OtherSteps.
+	pooled bool
 
 	unplaced stats.Counts // requests that are not in Counts, but may belong there
 	untimed  uint64       // response times that are not in Times, but may belong there
@@ -46,14 +48,14 @@ func figuresOf(
 	return f
 }
 
-// lateShare returns the share of the span that late starts have added.
+// lateShare returns the fraction of the time span by which late starts of workflows have lengthened it.
 func (f *figures) lateShare() float64 {
 	return min(float64(f.span.Late)/float64(max(f.span.Length, 1)), 1)
 }
 
-// spanOf returns the span of the workflows that have a condition's requests, and the duration by which the sent
+// spanOf returns the time span of the workflows that have a condition's requests, and the duration by which the sent
 // requests are divided to give their rate. The duration exceeds the span if some of these requests belong to iterations
-// of the warm-up, but at most by the length of the warm-up.
+// that began in the warm-up (carried), but at most by the length of the warm-up.
 func spanOf(
 	c *threshold.Condition, course *series.Recorder, measured *series.Measured, warmUp time.Duration, sent uint64,
 ) (span series.Span, duration time.Duration) {
@@ -140,7 +142,7 @@ type evidence struct {
 }
 
 // evidenceOf uses the gate's totals after the warm-up, or else the sum of the windows. A stored job may have no totals,
-// and a follower may have chosen a different warm-up.
+// and a client that follows the job may have chosen a different warm-up.
 func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Recorder) *evidence {
 	all, windowed := r.InRequests(), course.Windowed()
 	e := &evidence{result: r, course: course, warmUp: warmUp}

@@ -20,8 +20,8 @@ import (
 )
 
 // withHole returns a completed job of ten seconds, with ten requests a second and a warm-up of two seconds. Requests
-// take 10 ms, except that the requests of the sixth second fail after 900 ms, and are in no window. The gate has kept
-// its totals if exact is set.
+// take 10 ms, except that the requests of the sixth second fail after 900 ms, and are in no window: a hole in the time
+// series. If exact is set, the result also has the gate's exact totals for the time after the warm-up.
 func withHole(exact bool) *Ending {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
 	course := series.New(series.Config{
@@ -149,7 +149,7 @@ func TestTheGatesTotalsAbortAJobWithoutWindows(t *testing.T) {
 	require.Equal(t, "10", crossed.Seen)
 }
 
-// abortedByErrors returns the first condition as it is after ten failed requests.
+// abortedByErrors returns the judgement of the first condition in t after ten failed requests.
 func abortedByErrors(t threshold.Set) results.Threshold {
 	f := noFigures()
 	f.Counts.Failed = 10
@@ -170,9 +170,9 @@ func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 	}
 }
 
-// Interim totals have aborted the job. The result meets the threshold, but may lack their newest requests, so the
-// threshold is undecided.
-func TestAnAbortIsNotRefutedByAResultThatMayBeStale(t *testing.T) {
+// Interim totals, which running workers report ahead of the gate's durable results, have aborted the job. The result
+// meets the threshold, but may lack the newest requests of these totals, so the threshold is undecided.
+func TestAnAbortIsNotRefutedByAResultThatMayLagBehind(t *testing.T) {
 	for state, want := range map[protocol.JobState]string{
 		protocol.JobRunning: "? error_rate < 20%  100%  (undecided: ended early)",
 		protocol.JobCancelled: "? error_rate < 20%  100% at the abort, 12.5% in the result  " +
@@ -187,8 +187,9 @@ func TestAnAbortIsNotRefutedByAResultThatMayBeStale(t *testing.T) {
 	}
 }
 
-// The result has an error rate of 12.5 % in 80 requests. The rest of the lost worker's plan was never sent.
-func TestAnAbortWithoutASilentWorkersRequestsNeedsConfirmation(t *testing.T) {
+// A threshold has aborted the job, whose result has an error rate of 12.5 % in 80 requests. A lost worker may have sent
+// further requests with unknown outcomes. The job fails only if these cannot bring the rate below the limit.
+func TestAnAbortFailsTheJobOnlyIfUnknownRequestsCannotRefuteIt(t *testing.T) {
 	for unknown, want := range map[uint64]int{0: exitcode.Failed, 10: exitcode.Failed, 74: exitcode.Incomplete} {
 		e, thresholds := withHole(true), conditions(t, 2*time.Second, "error_rate < 10% or abort")
 		e.Result.State, e.Aborted = protocol.JobCancelled, new(abortedByErrors(thresholds))

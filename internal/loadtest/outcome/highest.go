@@ -27,7 +27,8 @@ func (e *Ending) highestCode() int {
 	return exitcode.OK
 }
 
-// HighestAnswer returns what a search has found, in a sentence.
+// HighestAnswer returns what a search for the highest rate has found, in a sentence. The search tries one rate in each
+// step, and a rate holds if its step meets all criteria.
 func HighestAnswer(h *results.HighestRate) string {
 	rate := h.Text(h.Rate)
 	switch {

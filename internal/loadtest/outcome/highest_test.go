@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
+// The summary of a search for the highest rate (windtunnel run --find-rate) begins with the rate that it has found.
 func TestASearchStatesItsResultFirst(t *testing.T) {
 	high, ms := 207.0, 21.5
 	steps := []results.RateStep{

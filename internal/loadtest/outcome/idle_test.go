@@ -23,7 +23,7 @@ type sequence struct {
 
 	independent bool // next does not wait for wf
 	steps       bool // each arrival is an iteration with the step login
-	untilDone   bool // wf has a user with a number of iterations, and an hour for them
+	untilDone   bool // wf is one user who has up to an hour for 100 iterations
 	side        bool // a third workflow runs all the time, and sends nothing
 	warmUp      time.Duration
 }
@@ -86,6 +86,7 @@ func (s sequence) run() *Ending {
 	return &Ending{Result: r, Course: course, WarmUp: s.warmUp}
 }
 
+// withOutage is a value of sequence.seconds in which next starts 10 s after wf has ended.
 const withOutage = "wwwwwwwwww..........nnnnnnnnnn"
 
 func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
@@ -121,7 +122,7 @@ func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
 }
 
 // If the first entry spans several windows, the load may have begun in any of them, so the rate is a range.
-func TestARateOfUsersHasTheTimeOfAFirstEntryThatSpansSeveralWindows(t *testing.T) {
+func TestRateIsARangeIfTheFirstEntrySpansSeveralWindows(t *testing.T) {
 	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn", untilDone: true}.run()
 	e.Result.Measured.Begin, e.Result.Elapsed = -5, 25*time.Second
 	e.Judge(conditions(t, 0, "rate > 9/s"))

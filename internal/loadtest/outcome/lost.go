@@ -11,8 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// linesOf returns the accounting of the shards that may have requests of a condition. Load is lost in whole iterations,
-// so a step has the shards of its workflow.
+// linesOf returns the accounting, one line for each shard, of the shards that may have requests which the condition of
+// a threshold selects. Load is lost in whole iterations, so a condition on a step gets all shards of the step's
+// workflow.
 func (e *Ending) linesOf(c *threshold.Condition) []stats.Line {
 	if !hasShards(e.Result) {
 		sum := e.Result.Books.Sum
@@ -25,8 +26,8 @@ func (e *Ending) linesOf(c *threshold.Condition) []stats.Line {
 	})
 }
 
-// mayHaveStep reports whether a workflow may have a step. A Go function may have any step if none of its iterations has
-// run to its end.
+// mayHaveStep reports whether a workflow may have the named step. The steps of a workflow that is a Go function are
+// known only from its results, so it may have any step if none of its iterations has run to its end.
 func (e *Ending) mayHaveStep(workflow, step string) bool {
 	if planned := e.Course.Steps(workflow); planned != nil {
 		return slices.ContainsFunc(planned, func(s series.Step) bool { return s.Name == step })
@@ -37,8 +38,8 @@ func (e *Ending) mayHaveStep(workflow, step string) bool {
 	return slices.ContainsFunc(e.Plan, func(p results.Plan) bool { return p.Workflow == workflow && p.Iterations })
 }
 
-// arrivals returns how many arrivals of a part are known to be lost, how many were sent, and how many were planned.
-// Lost load has no timestamps, so all of it counts as planned after the warm-up.
+// arrivals returns how many arrivals are known to be lost, how many were sent, and how many were planned, in the part
+// of the job that a condition selects. Lost load has no timestamps, so all of it counts as planned after the warm-up.
 func (p *part) arrivals() (lost, sent, planned uint64) {
 	var counted uint64
 	for i := range p.lines {
@@ -79,7 +80,8 @@ func (p *part) countInArrivals() {
 }
 
 // weighLoss applies the threshold worker_lost to a part, because losing half of a small workflow may be a negligible
-// share of the whole job's load. It replaces ofJob if only the part has crossed the limit.
+// share of the whole job's load. ofJob is the result of that threshold for the whole job; the part's result replaces it
+// if only the part has crossed the limit.
 func (p *part) weighLoss(ofJob *results.Threshold) {
 	lost, _, planned := p.arrivals()
 	ofPart := lostShare(p.limits.WorkerLost, lost, planned, p.absence(),
@@ -112,7 +114,8 @@ func (p *part) requestsPerArrival(workflow string) float64 {
 	return max(most, p.plannedSteps(workflow))
 }
 
-// plannedSteps returns how many steps of a workflow's plan belong to the part. A function has no planned steps.
+// plannedSteps returns how many steps of a workflow's plan belong to the part. A workflow that is a Go function has no
+// planned steps.
 func (p *part) plannedSteps(workflow string) (n float64) {
 	steps := p.condition.StepsIn(workflow)
 	for _, s := range p.course.Steps(workflow) {
@@ -133,9 +136,9 @@ func unsent(l *stats.Line) (n uint64) {
 	return n
 }
 
-// neverDue returns the arrivals in lines that were not run, but are not lost: the target has kept their workflow from
-// starting, or it had started nowhere when the job was cancelled. In a workflow that has started, load that was not run
-// has another cause, such as a datacenter that has refused it.
+// neverDue returns the arrivals in lines that were not run, but are not lost: their workflow was starved (see
+// starvedWorkflows), or had started nowhere when the job was cancelled. In a workflow that has started, load that was
+// not run has another cause, such as a datacenter that has refused it.
 func neverDue(r *protocol.JobResult, lines []stats.Line) (n uint64) {
 	workflows := neverDueWorkflows(r)
 	for i := range lines {
@@ -180,7 +183,8 @@ func starvedWorkflows(r *protocol.JobResult) []string {
 		}
 	}
 	switch {
-	case len(starved) == 0, len(r.Lost) > 0: // A lost worker may have taken the value with it.
+	// A lost worker may have had the missing value, so the target is not to blame.
+	case len(starved) == 0, len(r.Lost) > 0:
 		return nil
 	case othersCompleted:
 		return append(starved, skipped...)

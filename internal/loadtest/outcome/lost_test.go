@@ -45,8 +45,9 @@ func withLoss(loss stats.Line, steps bool) *Ending {
 	return &Ending{Result: r, Course: series.New(series.Config{})}
 }
 
-// judgeLoss judges a job from withLoss by one condition, and returns its exit code. A limit of 1 % counts as the
-// default, not as a limit that the job file states.
+// judgeLoss judges a job from withLoss by one condition, and returns its exit code. limit is the threshold worker_lost,
+// the fraction of the load that may be lost. A limit of 1 % counts as the default, not as a limit that the job file
+// states.
 func judgeLoss(t *testing.T, e *Ending, c threshold.Condition, limit float64) int {
 	set := conditions(t, e.WarmUp)
 	set.Conditions, set.WorkerLost = []threshold.Condition{c}, limit
@@ -62,6 +63,7 @@ func conditionOn(t *testing.T, text string, of threshold.Part, tagged ...thresho
 	return c
 }
 
+// A threshold may apply to a part of the job, such as one workflow. The lost fraction is then computed for that part.
 func TestLostLoadIsWeighedAgainstThePartOfAThreshold(t *testing.T) {
 	var cutOff stats.Line
 	cutOff.Applied.NotSent[stats.CutOff] = 5
@@ -90,8 +92,8 @@ func TestLostLoadIsWeighedAgainstThePartOfAThreshold(t *testing.T) {
 func TestAJobMayAllowAPartToLoseLoad(t *testing.T) {
 	for _, c := range []struct {
 		text   string
-		limit  float64
-		accept bool
+		limit  float64 // the threshold worker_lost
+		accept bool    // the job accepts that lost requests have unknown outcomes
 		want   int
 	}{
 		{"p95 < 1s", 0.34, false, exitcode.OK},
@@ -175,7 +177,7 @@ func TestUnknownResponseTimesThatMayDecideLeaveNoVerdict(t *testing.T) {
 	}
 }
 
-func TestThePlanOfTheWarmUpDoesNotDiluteLostLoad(t *testing.T) {
+func TestWarmUpRequestsDoNotLowerTheLostFraction(t *testing.T) {
 	for _, c := range []threshold.Condition{
 		conditionOn(t, "p95 < 1s", threshold.Part{Workflow: "pay"}), conditions(t, 0, "p95 < 1s").Conditions[0],
 	} {
@@ -190,7 +192,8 @@ func TestThePlanOfTheWarmUpDoesNotDiluteLostLoad(t *testing.T) {
 	}
 }
 
-// The loss is within worker_lost. Refused iterations have an unknown number of requests, and so an unknown share.
+// The lost load is below the limit worker_lost. With steps, the gate has refused whole iterations, whose number of
+// requests is unknown, so the fraction of failed requests is unknown, too.
 func TestRefusedFailuresCountForTheLimitOnFailedRequests(t *testing.T) {
 	for _, c := range []struct {
 		limit float64

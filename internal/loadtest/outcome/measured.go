@@ -10,14 +10,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// cut is how the result of an Ending was reduced to its measured requests.
+// cut says how the result of an Ending was reduced to its measured requests. These are the requests that count for
+// thresholds: all but the requests of the warm-up.
 type cut struct {
-	evidence
-	whole *Ending
+	evidence         // the measured totals, and where they come from
+	whole    *Ending // the ending before it was reduced; nil if it was not reduced
 }
 
 // measuredPart returns the ending as if the job had sent only its measured requests. Every report takes its figures
-// from there, so that they agree with the thresholds. It returns nil if the measured totals are not known exactly.
+// from that ending, so that they agree with the thresholds. It returns nil if the measured totals are not known
+// exactly.
 func (e *Ending) measuredPart() *Ending {
 	if e.Course == nil {
 		return nil
@@ -82,7 +84,7 @@ func recountWorkflow(whole *protocol.WorkflowResult, totals []series.Total) prot
 // less returns a - b, or 0 if b is greater.
 func less(a, b uint64) uint64 { return a - min(a, b) }
 
-// span returns for how long the requests of the result were due.
+// span returns the length of the period in which the requests of the result were planned to be sent.
 func (e *Ending) span() time.Duration {
 	if e.Course == nil {
 		return 0
@@ -95,7 +97,7 @@ func (e *Ending) span() time.Duration {
 	return duration
 }
 
-// settled returns the time after which the series has no more responses to requests of the warm-up.
+// settled returns the time from which on the job's time series has no responses to requests of the warm-up.
 func (c *cut) settled() time.Duration {
 	from := c.warmUp
 	if c.byPlan && c.warmUp > 0 {

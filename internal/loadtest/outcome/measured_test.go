@@ -26,7 +26,7 @@ func divided(change func(workflow string, s *load.Sample)) *Ending {
 		"wf":  {Rate: load.PerSecond(100), Duration: 10 * time.Second},
 		"pay": {Rate: load.PerSecond(1), Duration: 10 * time.Second},
 	}
-	course := series.New(series.Config{Window: time.Second, WarmUp: warmUp, Plans: plans})
+	course := series.New(series.Config{Window: time.Second, WarmUp: warmUp, Plans: plans}) // the job's time series
 	r := &protocol.JobResult{
 		State: protocol.JobCompleted, Planned: 1010, Elapsed: 10 * time.Second,
 		Measured: &measured.Totals{WarmUp: warmUp, Window: time.Second},

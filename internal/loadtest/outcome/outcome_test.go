@@ -80,9 +80,9 @@ func skipping() protocol.JobStatus {
 func TestExitCodes(t *testing.T) {
 	crossed := []results.Threshold{{Name: "failed"}, {Name: "unwindowed", Crossed: true}}
 	lost := []results.Threshold{{Name: "failed", Crossed: true}, {Name: workerLost, Crossed: true, Accepted: true}}
-	stated := []results.Threshold{{Name: workerLost, Crossed: true}}
+	stated := []results.Threshold{{Name: workerLost, Crossed: true}} // the user's own limit on lost load
 	slow := []results.Threshold{{Name: "failed", Crossed: true}, {Name: sendLag, Crossed: true, Default: true}}
-	held := []results.Threshold{{Name: "failed"}}
+	held := []results.Threshold{{Name: "failed"}} // no threshold is crossed
 	nothingRan := result(protocol.JobTimeout)
 	nothingRan.Books.Sum.Applied = stats.Counts{}
 	nothingRan.Books.Sum.Missing = 100
@@ -269,7 +269,7 @@ func TestLostLoadIsOneNumber(t *testing.T) {
 	require.Contains(t, e.printed(false), "10 x the worker was lost")
 }
 
-func TestTheFileHasWhatTheSummarySays(t *testing.T) {
+func TestTheJSONResultHasWhatTheSummarySays(t *testing.T) {
 	r := unbalanced(protocol.JobCompleted)
 	r.Extended, r.Lost[0].Next = 30*time.Second, "w3"
 	s := skipping()

@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
+// The documentation must mention each JSON key of a result and of a status. The fixtures are chosen to have many
+// optional fields.
 func TestResultsPageNamesEveryField(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/results.md")
 	require.NoError(t, err)

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// Problems returns what makes a result worse, apart from the reason for its verdict, as lines for all views: lost
-// workers, crossed limits, and responses that are only redirects.
+// Problems returns the warnings that every view of a result shows besides the reason for its verdict, one per line.
+// Examples are lost workers, crossed thresholds, and responses that are only redirects.
 func Problems(d *results.Document) (lines []string) {
 	add := func(format string, args ...any) { lines = append(lines, results.OneLine(fmt.Sprintf(format, args...))) }
 	if d.Live != nil {
@@ -77,7 +77,7 @@ func lossText(d *results.Document, l *results.Lost) string {
 		next)
 }
 
-// internals shows details that explain the figures to readers who know the system.
+// internals writes details that explain the figures to readers who know how windtunnel counts.
 func internals(b *strings.Builder, d *results.Document) {
 	fmt.Fprintf(b, "\n  revision %d, quantiles ±1 %% of %.1f %% of the windows\n", d.Revision, 100*d.Coverage)
 	fmt.Fprintf(b, "  not in the live view: %d requests; late entries: %d\n", d.Unwindowed, d.Late)

@@ -19,8 +19,8 @@ func sumOf(r *protocol.JobResult) stats.Line {
 	return sum
 }
 
-// laterSteps returns what the iterations of a workflow that did not start would have sent after their first requests.
-// arrivals and causes count iterations.
+// laterSteps returns the requests that were not sent because iterations of a workflow did not start, except for the
+// first request of each iteration. arrivals and causes count iterations.
 func (e *Ending) laterSteps(w *protocol.WorkflowResult, arrivals stats.Counts, causes stats.Causes) stats.Requests {
 	n := e.stepsOf(w) - 1
 	more := stats.Requests{Counts: stats.Counts{NoResources: n * arrivals.NoResources}}
@@ -55,7 +55,7 @@ func plus(counts stats.Counts, causes stats.Causes, more stats.Requests) (stats.
 
 // sumWithAllSteps is like sumOf, but an iteration that did not start counts with all its steps.
 func (e *Ending) sumWithAllSteps() (sum stats.Line, causes stats.Causes) {
-	r, whole := e.Result, cmp.Or(e.cut.whole, e).Result
+	r, whole := e.Result, cmp.Or(e.cut.whole, e).Result // whole also includes the warm-up
 	sum, causes = sumOf(r), r.InRequests().Causes
 	if !r.HasIterations() {
 		sum.Planned = r.Planned
@@ -103,12 +103,12 @@ func plannedOf(r *protocol.JobResult, workflow string) (n uint64, known bool) {
 	return n, known
 }
 
-// iterations is what is known of the arrivals that are iterations.
+// iterations has the statistics of workflows whose arrivals are iterations, and not single requests.
 type iterations struct {
 	counts  stats.Counts
 	planned uint64
-	takes   stats.Sketch // from the planned start
-	active  stats.Sketch // without pauses, from the first request
+	takes   stats.Sketch // the durations, from the planned start
+	active  stats.Sketch // the durations without pauses, from the first request
 }
 
 // iterationsOf returns the iterations of a workflow, or of all; ok is false if there are none.

@@ -21,7 +21,10 @@ import (
 // JSON returns the content of results.json.
 func (e *Ending) JSON() ([]byte, error) { return results.Encode(e.Document()) }
 
-// Document returns the result as other programs see it.
+// Document returns the result of the job as other programs see it.
+//
+// Its Measured part counts only the measured requests, which exclude the warm-up. That part is computed from a second
+// Ending, in which cut.whole points to the Ending of the whole job. Course is the job's time series.
 func (e *Ending) Document() *results.Document {
 	d := e.totals()
 	d.ExitCode, d.Reason = e.verdict()
@@ -113,14 +116,17 @@ func (e *Ending) addWorkflows(d *results.Document) {
 	}
 }
 
-// throughput returns the responses per second while load was due, including unwindowed responses.
+// throughput returns the responses per second during the time in which the plan had load. It includes unwindowed
+// responses.
 func (e *Ending) throughput() float64 {
 	if !e.Result.State.Terminal() {
 		return e.Course.Throughput()
 	}
 	if whole := e.cut.whole; whole != nil {
 		inTime := uint64(math.Round(whole.throughput() * e.Course.SendingSpan(0).Seconds()))
-		measured := e.Result.InRequests() // If all connections were refused, there are no phases, but no times either.
+		// Bound the responses by the number of response times: if all connections were refused, there are no timings of
+		// phases from which to count responses, but there are no response times either.
+		measured := e.Result.InRequests()
 		responses := min(series.Responses(&measured), measured.Measures.Latency.Count())
 		inWarmUp := less(series.Responses(new(whole.Result.InRequests())), responses)
 		return perSecond(less(inTime, inWarmUp), e.Course.SendingSpan(e.cut.warmUp))
@@ -129,8 +135,9 @@ func (e *Ending) throughput() float64 {
 	return e.Course.Throughput() + perSecond(unwindowed, e.Course.SendingSpan(0))
 }
 
-// unwindowed returns how many requests are in the totals, but not in the series. The gate's count is in iterations for
-// workflows that have them, and an iteration that ends too late may still have all of its requests in the series.
+// unwindowed returns how many requests are in the totals, but not in the time series. For workflows with iterations,
+// the gate's count cannot be used: it counts iterations, and an iteration that ends too late may still have all of its
+// requests in the series.
 func (e *Ending) unwindowed() uint64 {
 	r := e.Result
 	if !r.HasIterations() {
@@ -157,7 +164,8 @@ func (e *Ending) iterations(workflow string) *results.Iterations {
 	}
 }
 
-// intervals returns the confidence intervals of some times, as far as there is enough data.
+// intervals returns the confidence intervals for the quantiles of the selected times, by the name of the quantile, as
+// far as there is enough data.
 func (e *Ending) intervals(of series.Timed) map[string][]float64 {
 	if e.Course == nil || !e.Result.State.Terminal() {
 		return nil
@@ -326,7 +334,8 @@ func lineOf(l *stats.Line) results.Line {
 	}
 }
 
-// latencyOf returns the response times of requests, with their ranges if some requests have no time.
+// latencyOf returns the response times of requests. If some requests have no measured time, it adds the range in which
+// each figure can lie.
 func latencyOf(r *stats.Requests) results.Quantiles {
 	times := &r.Measures.Latency
 	out, untimed := quantilesOf(times), less(r.Counts.Sent(), times.Count())

@@ -97,7 +97,7 @@ func Status(s protocol.JobStatus, whole *results.Document) string {
 // Sent returns how many requests of a job were sent so far: "20 of 100".
 func Sent(s protocol.JobStatus) string {
 	counts, _, planned := s.InRequests()
-	// The ledgers of early releases lack Started.
+	// Started is 0 in a status from the ledger of an early release, so fall back to Sent.
 	return sentText(max(counts.Started, counts.Sent()), planned, s.Requests != nil)
 }
 
@@ -167,9 +167,9 @@ type statusDocument struct {
 	DeadlineMS  float64           `json:"deadline_ms"` // how long the load may run
 	WaitedMS    float64           `json:"waited_ms"`   // in the queue: a part of elapsed_ms
 	MaxWaitMS   float64           `json:"max_wait_ms"`
-	Level       string            `json:"level"`
+	Level       string            `json:"level"` // the level of backpressure
 	Workflows   []workflowState   `json:"workflows"`
-	Lost        []string          `json:"lost"` // descriptions
+	Lost        []string          `json:"lost"` // a description of each loss so far, such as a lost worker
 	Changes     []results.Change  `json:"changes,omitempty"`
 	Measured    *measuredStatus   `json:"measured,omitempty"`
 	Verdict     string            `json:"verdict,omitempty"` // missing until the job has a result, like the next two
@@ -177,7 +177,8 @@ type statusDocument struct {
 	Reason      string            `json:"reason,omitempty"`
 }
 
-// measuredStatus is the part of results.Measured that is also known of a running job.
+// measuredStatus has those fields of results.Measured, the totals of the measured part of a job, that are also known
+// while the job runs.
 type measuredStatus struct {
 	Planned  uint64            `json:"planned"`
 	Requests uint64            `json:"requests"`

@@ -57,7 +57,7 @@ func TestStatusJSONHasEveryFieldOfAStatus(t *testing.T) {
 	}
 }
 
-func TestAStateIsNamedOnce(t *testing.T) {
+func TestStateLineDoesNotRepeatTheStateFromTheMessage(t *testing.T) {
 	status := protocol.JobStatus{Job: "j1", State: protocol.JobCancelled, Message: "cancelled: interrupted"}
 	require.Equal(t, "job j1 CANCELLED: interrupted", State(status))
 	status.State = protocol.JobRunning

@@ -40,6 +40,7 @@ func play(seconds ...string) *Ending {
 	return &Ending{Result: r, Course: course}
 }
 
+// judged evaluates a threshold on e. It returns the measured value as text, and whether the threshold is crossed.
 func judged(t *testing.T, e *Ending, tags []threshold.WorkflowTags, condition string) (seen string, crossed bool) {
 	thresholds, err := jobfile.ThresholdsOf([]string{"buy"}, tags, []string{condition})
 	require.NoError(t, err)
@@ -57,7 +58,8 @@ func TestTheRateOfAStepLeavesOutThePausesAroundIt(t *testing.T) {
 	require.Equal(t, "20/s", seen, "the sum of its steps")
 }
 
-// Steps beyond stats.MaxSteps are pooled, which means counted together, so a threshold on the tag of one cannot pass.
+// Steps beyond stats.MaxSteps are pooled, which means counted together. A threshold on the tag of a pooled step cannot
+// be evaluated, and so must not pass.
 func TestATagOfAPooledStepGivesNoPass(t *testing.T) {
 	steps := "      - {name: first, tags: {page: 'a,b'}}\n"
 	for i := range stats.MaxSteps - 1 {

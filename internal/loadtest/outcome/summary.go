@@ -67,7 +67,9 @@ func VerdictLine(d *results.Document) string {
 func loadLines(b *strings.Builder, d *results.Document) {
 	sum, planned := d.Accounting(), fmt.Sprintf(" of %d planned", d.Planned)
 	if d.Iterations != nil || sum.UserSecondsLost > 0 {
-		planned = "" // an iteration sends as many as its steps allow, and absent users had no planned requests
+		// Omit the planned count: the requests of an iteration depend on its steps, and users that did not run had no
+		// planned requests.
+		planned = ""
 	}
 	fmt.Fprintf(b, "  %-16s %d%s%s\n", "requests sent", d.Requests, planned, rateOf(d.Rate))
 	if d.Throughput > 0 {
@@ -212,7 +214,7 @@ func trafficLines(b *strings.Builder, n results.Traffic) {
 func Bytes(n uint64) string {
 	value, unit := float64(n), "B"
 	for _, next := range []string{"kB", "MB", "GB", "TB"} {
-		if value < 999.5 { // it would be shown as 1e+03
+		if value < 999.5 { // from 999.5 on, %.3g would print 1e+03
 			break
 		}
 		value, unit = value/1000, next
@@ -266,7 +268,8 @@ func showDatacenters(w *results.Workflow) bool {
 	})
 }
 
-// thresholdTable shows the thresholds that the user has stated, and the default on errors; verbose adds the others.
+// thresholdTable shows the thresholds that the user has stated, and the default threshold on the error rate. verbose
+// adds the other built-in limits.
 func thresholdTable(b *strings.Builder, all []results.Threshold, verbose bool) {
 	var rows []string
 	for _, t := range all {
@@ -312,7 +315,7 @@ func rateOf(perSecond float64) string {
 	return ", " + results.RateText(perSecond)
 }
 
-// shareOf returns n as a percentage of all, in parentheses. The parameter of describes what all counts.
+// shareOf returns n as a percentage of all, in parentheses. The last argument is a suffix, such as " of the plan".
 func shareOf(n, all uint64, of string) string {
 	if all == 0 {
 		return ""
@@ -328,7 +331,7 @@ func Milliseconds(ms *float64) string {
 	return Duration(results.Duration(*ms))
 }
 
-// Duration formats a duration with two or three digits, for comparison.
+// Duration formats a duration with two or three digits, so that durations are easy to compare.
 func Duration(d time.Duration) string {
 	switch {
 	case d >= 10*time.Second:

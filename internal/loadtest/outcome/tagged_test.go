@@ -74,6 +74,8 @@ func TestAThresholdOnATagCoversAllWorkflowsAndStepsWithThatTag(t *testing.T) {
 	}
 }
 
+// Requests that a job's deadline has interrupted do not cross the threshold for unwindowed results. If other results
+// cross it, the explanation names the deadline.
 func TestADeadlineIsNotBlamedOnLateResults(t *testing.T) {
 	r := result(protocol.JobTimeout)
 	r.Unwindowed = stats.Counts{Interrupted: 50}

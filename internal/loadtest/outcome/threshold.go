@@ -22,14 +22,16 @@ const (
 	unwindowed  = "unwindowed"
 )
 
-// Judge compares the result with the job's thresholds.
+// Judge compares the result with the job's thresholds, and sets e.Thresholds. Each user-defined condition is judged on
+// its part, the requests that it selects.
 func (e *Ending) Judge(t threshold.Set) {
 	r := e.Result
 	e.recognizeAbort(&t)
 	_, delay := e.judged(t.WarmUp)
 	e.Thresholds, e.limitsErrors = shares(r, t, max(delay.Quantile(0.99), userDelay(&r.Books.Sum))), t.Stated[failed]
 	for i := range e.Thresholds {
-		// In a closed model, only the workers' reports tell how many requests were planned.
+		// In a closed model, only the workers' reports tell how many requests were planned. Without them, the share of
+		// failed requests is not known.
 		switch l := &e.Thresholds[i]; {
 		case l.Name != failed || !l.Crossed:
 		case e.lacksUsers():
@@ -72,8 +74,9 @@ func (e *Ending) Judge(t threshold.Set) {
 	}
 }
 
-// abortOf returns the threshold that aborted the job, with its figure at the abort. If results were late or missing,
-// or the load generator stalled, that figure may lack requests, so the result must confirm it.
+// abortOf returns the threshold that aborted the job, with its measured value (its figure) at the abort. If results
+// were late or missing, or the load generator stalled, that figure may lack requests, so the final result must confirm
+// it.
 func (e *Ending) abortOf(p *part) results.Threshold {
 	// A window may close early, before a workflow begins in it. An entry that the gate would otherwise have waited for
 	// does not count as late here.
@@ -83,7 +86,8 @@ func (e *Ending) abortOf(p *part) results.Threshold {
 		times.Merge(p.Times)
 		p.Times = times
 	}
-	for i, l := range p.lines { // Load that was never sent is not missing in the figure.
+	// Keep only the counts of missing results: requests that were never sent do not make the figure incomplete.
+	for i, l := range p.lines {
 		p.lines[i] = stats.Line{
 			Workflow: l.Workflow, Planned: l.Planned, Refused: l.Refused, Unknown: l.Unknown, Missing: l.Missing,
 			Uncounted: l.Uncounted, UserTimeStalled: l.UserTimeStalled,
@@ -130,7 +134,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		late = "the deadline ended the job before its last results had come: they are in the totals, but in no chart"
 	}
 	errors := requests.Applied.Errors()
-	if t.Failed < 1 { // As for a condition, the failures that a lost worker has reported too late count.
+	if t.Failed < 1 { // The failures that a lost worker has reported too late count, as they do for a condition.
 		errors += sum.Refused.Failed
 	}
 	planned := max(r.Planned, requests.Planned, requests.Applied.Sent())
@@ -151,6 +155,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		share(noResources, t.NoResources, sum.Applied.NoResources, r.Planned,
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}
+	// excused is the number of errors that a stall of the load generator may have caused.
 	excused := uint64(stallOf(&r.Measures, requests.Applied.Unknown, t.SendLagP99, 0, 1).Excused)
 	fewest := failures(less(errors, excused))
 	for i := range all {

@@ -12,8 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// Load that was not run counts as lost, unless its workflow had started nowhere when the job was cancelled.
-func TestOnlyLoadThatACancellationKeptFromStartingIsNotLost(t *testing.T) {
+// Load that was not run counts as lost, unless its workflow had started nowhere when the job was cancelled. The name of
+// each case says why a shard of the workflow wf was not run, or what else has happened.
+func TestUnrunLoadIsLostUnlessCancelledBeforeItsWorkflowStarted(t *testing.T) {
 	const none, half, all = "0% (0 of 100)", "50% (50 of 100)", "100% (100 of 100)"
 	notRun, ran := stats.Line{NotRun: 50}, stats.Line{Applied: stats.Counts{OK: 50}}
 	for name, c := range map[string]struct {
@@ -22,7 +23,7 @@ func TestOnlyLoadThatACancellationKeptFromStartingIsNotLost(t *testing.T) {
 		other  stats.Line        // a second shard
 		of     string            // the workflow of the second shard
 		opened bool              // a datacenter has reported the end of wf
-		want   string
+		want   string            // the share of the load that counts as lost
 	}{
 		"cancelled in the queue":    {protocol.JobCancelled, protocol.EndCancelled, notRun, "wf", false, none},
 		"cancelled before its turn": {protocol.JobCancelled, protocol.EndCancelled, ran, "first", false, none},

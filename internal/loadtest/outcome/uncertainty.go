@@ -12,13 +12,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// An uncertainty is one reason why the true value of a figure may differ from the measured value.
+// An uncertainty is one reason why the true value of a figure (a metric that a threshold limits) may differ from the
+// measured value.
 type uncertainty struct {
 	cause string // its name in results
 	code  int    // the exit code of a run in which it leaves a threshold undecided
 	text  string
-	// find returns the gap, which is what is unknown about a part for this reason, and whether the job tolerates a gap
-	// of that size.
+	// find returns the gap, which bounds what is unknown about a part of the job for this reason, and whether the job
+	// tolerates a gap of that size.
 	find func(*part) (gap threshold.Gap, isTolerated bool)
 }
 
@@ -57,7 +58,8 @@ func codeOf(cause string) int {
 	return exitcode.Unreliable
 }
 
-// part is the part of a job that a condition is about.
+// part is the part of a job that the condition of a threshold is about, such as one workflow or one step, with what was
+// measured of it.
 type part struct {
 	figures
 	condition *threshold.Condition
@@ -86,7 +88,8 @@ func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *ev
 	return p
 }
 
-// sum adds up a number of arrivals of each shard, and returns it in arrivals and in requests of the part.
+// sum adds up a count of arrivals over the part's shards; of returns that count for one shard. sum also returns how
+// many requests of the part these arrivals stand for.
 func (p *part) sum(of func(*stats.Line) uint64) (arrivals, requests float64) {
 	for i := range p.lines {
 		if n := float64(of(&p.lines[i])); n > 0 {
@@ -112,6 +115,8 @@ func refusedOutcomes(p *part) (g threshold.Gap, isTolerated bool) {
 	return threshold.Gap{Sent: sent, OK: sent, Failed: float64(g.Ended.Errors())}, false
 }
 
+// refusedTimes returns the gap of the response times of the results that the gate has refused. Only their counts are
+// known.
 func refusedTimes(p *part) (g threshold.Gap, isTolerated bool) {
 	_, n := p.sum(func(l *stats.Line) uint64 { return l.Refused.Measured() })
 	return g.WithTimes(n), p.result.AcceptLost || p.limits.Stated[workerLost]
@@ -155,8 +160,9 @@ func (p *part) mayLackOnlyWarmUp(l protocol.LostStream) bool {
 	return p.warmUp > 0 && l.Next != "" && (m == nil || time.Duration(l.Last)*m.Window <= p.warmUp+m.Window)
 }
 
-// interrupted returns the gap of the requests that were abandoned at a handover or at the end of the job. Their
-// response times are unknown, but at least as long as they had waited. That time is not known for single steps.
+// interrupted returns the gap of the requests that were abandoned when a worker handed its load over, or at the end of
+// the job. Their response times are unknown, but at least as long as they had waited. That time is not known for single
+// steps.
 func interrupted(p *part) (g threshold.Gap, isTolerated bool) {
 	n := float64(p.Counts.Interrupted)
 	g, waited := threshold.Gap{Outcomes: n}, &p.generator.Interrupted
@@ -183,7 +189,7 @@ func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 		return g, true
 	}
 	if !r.State.Terminal() && (p.condition.Selector != "" || r.HasIterations()) {
-		g.Planned = math.Inf(1) // Only a result tells the plan of a part, and of iterations.
+		g.Planned = math.Inf(1) // Only a final result has the planned load of a selected part, or of iterations.
 	}
 	g.Sent = math.Inf(1)
 	return g, false
@@ -217,6 +223,7 @@ func lateResults(p *part) (g threshold.Gap, isTolerated bool) {
 	return g, false
 }
 
+// lateStart returns the gap that load which has started late leaves: the measured duration may be too long.
 func lateStart(p *part) (g threshold.Gap, isTolerated bool) {
 	return threshold.Gap{Shorter: time.Duration(float64(p.Span) * p.lateShare()), Punctual: true}, true
 }

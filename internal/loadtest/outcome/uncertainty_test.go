@@ -17,8 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// withStall returns a job built by the helper divided, in which the requests of the sixth second are sent a second
-// late. Every n-th request fails.
+// withStall returns a job of ten seconds in which the load generator stalls: the requests of the sixth second are sent
+// a second late. Every n-th request fails, and each takes the time took. The helper divided builds the job, with the
+// workflows wf (100 requests a second) and pay (one a second), and a warm-up of two seconds.
 func withStall(n int, took time.Duration) *Ending {
 	count := 0
 	return divided(func(_ string, s *load.Sample) {
@@ -36,9 +37,9 @@ func withStall(n int, took time.Duration) *Ending {
 func TestAStallDoesNotHideABrokenTarget(t *testing.T) {
 	const never, fast = 1 << 30, 10 * time.Millisecond
 	for _, c := range []struct {
-		failing int
+		failing int // every n-th request fails
 		took    time.Duration
-		text    string
+		text    string // the threshold
 		want    int
 	}{
 		{2, fast, "error_rate < 1%", exitcode.Failed},
@@ -55,6 +56,8 @@ func TestAStallDoesNotHideABrokenTarget(t *testing.T) {
 	}
 }
 
+// If the load generator stalls while requests are in flight, it may have caused their timeouts, but not an error
+// status.
 func TestAStallInFlightExcusesOnlyTimeouts(t *testing.T) {
 	codes := map[stats.Outcome]int{stats.Failed: exitcode.Failed, stats.Unknown: exitcode.Unreliable}
 	for outcome, want := range codes {
@@ -97,6 +100,8 @@ func TestTheSeriesAloneDoesNotFailARunWithAWarmUp(t *testing.T) {
 	}
 }
 
+// A request that fails quickly without a response does not count as a response time, even if only the time series is
+// known.
 func TestAQuickFailureInTheSeriesIsNoResponseTime(t *testing.T) {
 	e := divided(func(workflow string, s *load.Sample) {
 		if workflow == "pay" {

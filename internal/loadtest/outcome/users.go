@@ -11,8 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// absence is the lost load of users that have no fixed number of iterations, in user-milliseconds. Their requests have
-// no plan, so a count of requests cannot show that users did not run.
+// absence is the time, in user-milliseconds, for which virtual users should have run but did not, out of their planned
+// time. It is for users that have no fixed number of iterations. Their requests have no plan, so a count of requests
+// cannot show that users did not run.
 type absence struct{ lost, planned uint64 }
 
 // absenceIn returns the absence of the users of some shards.
@@ -27,8 +28,8 @@ func absenceIn(r *protocol.JobResult, lines []stats.Line) (a absence) {
 	return a
 }
 
-// absence returns the absence of a part's users after the warm-up. As with lost arrivals, all lost time is attributed
-// to the time after the warm-up.
+// absence returns the absence of users after the warm-up, in the part of a job that a threshold is about. As with lost
+// arrivals, all lost time is attributed to the time after the warm-up.
 func (p *part) absence() absence {
 	a := absenceIn(p.result, p.lines)
 	for i := range p.lines {
@@ -67,7 +68,8 @@ func (e *Ending) lacksUsers() bool {
 	return !e.Result.State.Terminal() && slices.ContainsFunc(e.Plan, isUncounted)
 }
 
-// lostShare returns the threshold worker_lost, by the share of lost arrivals or of absent users, whichever is greater.
+// lostShare evaluates the threshold worker_lost on the fraction of lost arrivals or the fraction of lost user time,
+// whichever is greater.
 func lostShare(limit float64, lost, planned uint64, absent absence, meaning string) results.Threshold {
 	t := share(workerLost, limit, lost, planned, meaning)
 	if absent.share() > float64(lost)/float64(max(planned, 1)) {
@@ -76,8 +78,9 @@ func lostShare(limit float64, lost, planned uint64, absent absence, meaning stri
 	return t
 }
 
-// userDelay returns the closed-model equivalent of the p99 of the generator delay: the users' longest stall, if stalls
-// have taken more than 1 % of their time. In an open model, that share of the requests would have been late.
+// userDelay returns, for a closed model (a fixed number of users), the equivalent of the p99 of how late the generator
+// has sent requests: the users' longest stall, if stalls have taken more than 1 % of their time. In an open model (a
+// fixed rate), that share of the requests would have been late.
 func userDelay(sum *stats.Line) time.Duration {
 	if sum.UserTimeStalled > sum.UserTime/100 {
 		return sum.LongestStall

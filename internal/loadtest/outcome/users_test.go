@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// withUsers returns a job built by the helper divided, in which the workflow wf has 1,000 user-seconds, and pay has 10.
+// withUsers returns the job of the helper divided, with virtual users: the workflow wf has 1,000 user-seconds, and the
+// workflow pay has 10. The arguments wf and pay say how much of that time was lost or stalled, in milliseconds.
 func withUsers(wf, pay stats.Line, change func(string, *load.Sample)) *Ending {
 	e := divided(change)
 	r := e.Result
@@ -37,8 +38,8 @@ func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
 	stall := func(ms uint64) stats.Line { return stats.Line{UserTimeStalled: ms, LongestStall: 2 * time.Second} }
 	for name, c := range map[string]struct {
 		wf, pay stats.Line
-		text    string
-		want    int
+		text    string // a threshold
+		want    int    // the exit code
 	}{
 		"all run":       {text: "rate > 99%", want: exitcode.OK},
 		"tolerated":     {wf: stats.Line{UserTimeLost: 9_000}, text: "max < 1s", want: exitcode.OK},
@@ -58,8 +59,9 @@ func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
 	require.EqualValues(t, 500, e.Document().Reconciliation[2].UserSecondsLost)
 }
 
-// Load that is lost at a handover in the warm-up must not fail a threshold on the sent share of the plan.
-func TestAHandoverInTheWarmUpLowersNoShareOfThePlan(t *testing.T) {
+// Load that is lost in the warm-up, when a successor takes over from a worker, must not fail a threshold on the
+// fraction of the plan that was sent.
+func TestLoadLostInTheWarmUpFailsNoRateThreshold(t *testing.T) {
 	for lastEntry, want := range map[uint64]int{1: exitcode.Incomplete, 6: exitcode.Failed} {
 		e := withUsers(stats.Line{UserTimeLost: 100_000}, stats.Line{}, func(string, *load.Sample) {})
 		e.Result.AcceptLost = true
@@ -69,7 +71,7 @@ func TestAHandoverInTheWarmUpLowersNoShareOfThePlan(t *testing.T) {
 }
 
 // Without a final result, users may have sent any number of further requests, so the error rate is undecided.
-func TestAShareOfUsersWithoutAResultDecidesNothing(t *testing.T) {
+func TestTheErrorRateOfUsersIsUndecidedWithoutAResult(t *testing.T) {
 	r := &protocol.JobResult{State: protocol.JobRunning}
 	r.Books.Sum.Applied, r.Books.Sum.Open = stats.Counts{OK: 14, Failed: 2}, 1
 	for _, limit := range []float64{1, 0.05} {
@@ -82,15 +84,15 @@ func TestAShareOfUsersWithoutAResultDecidesNothing(t *testing.T) {
 	}
 }
 
-func TestARateWithoutAResultDecidesNothing(t *testing.T) {
-	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
+func TestARateThresholdIsUndecidedWithoutAResult(t *testing.T) {
+	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run() // The workflow "wf" sends for 10 s, then "next" does.
 	e.Result.State = protocol.JobRunning
 	e.Judge(conditions(t, 0, "rate > 1/s"))
 	require.True(t, e.Thresholds[len(e.Thresholds)-1].Undecided, e.printed(false))
 }
 
 // The users of a lost worker may have sent any number of requests, so the share of failed requests is undecided.
-func TestAShareOfUsersWithALostWorkerDecidesNothing(t *testing.T) {
+func TestTheErrorRateOfUsersIsUndecidedWithALostWorker(t *testing.T) {
 	for isLost, want := range map[bool]int{false: exitcode.Failed, true: exitcode.Incomplete} {
 		r := &protocol.JobResult{State: protocol.JobCompleted, Planned: 16}
 		r.Books.Sum = stats.Line{Planned: 16, Applied: stats.Counts{OK: 14, Failed: 2}, Uncounted: isLost}
@@ -101,7 +103,7 @@ func TestAShareOfUsersWithALostWorkerDecidesNothing(t *testing.T) {
 	}
 }
 
-func TestARequestInFlightDuringAStallDoesNotFailTheTarget(t *testing.T) {
+func TestLatencyThatAWorkersStallExplainsIsUnreliableNotFailed(t *testing.T) {
 	for stalled, want := range map[time.Duration]int{
 		0: exitcode.Failed, time.Second: exitcode.Failed, 6 * time.Second: exitcode.Unreliable,
 	} {
@@ -117,6 +119,7 @@ func TestARequestInFlightDuringAStallDoesNotFailTheTarget(t *testing.T) {
 	}
 }
 
+// A request that has hung for 4 s, until its worker interrupted it, still counts for the thresholds.
 func TestARequestThatHungAtAHandoverIsNotForgotten(t *testing.T) {
 	e := divided(func(workflow string, s *load.Sample) {
 		if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {

@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
+// An iteration that was not sent counts as one unsent request for each of its steps, in every part of the result: the
+// totals, the workflow, the datacenter and the summary.
 func TestViewsCountAnUnsentIterationWithAllItsSteps(t *testing.T) {
 	var tally stats.Tally
 	for range 10 {
@@ -41,6 +43,8 @@ func TestViewsCountAnUnsentIterationWithAllItsSteps(t *testing.T) {
 	require.Contains(t, Summary(d, false), "not sent         120 (80% of the plan)")
 }
 
+// A client that only follows a job learns from the reason of the cancellation that a threshold has aborted the job. It
+// gives the same verdict as the client that has aborted it.
 func TestOtherClientsRecognizeAnAbort(t *testing.T) {
 	set, err := jobfile.ThresholdsOf([]string{"wf"}, nil, []string{"p50 < 1ms or abort", "p99 < 1ms"})
 	require.NoError(t, err)
@@ -49,7 +53,7 @@ func TestOtherClientsRecognizeAnAbort(t *testing.T) {
 		AbortReason(crossed, false):     {Aborted: crossed},
 		AbortReason(crossed, true):      {Aborted: crossed, ByInterim: true},
 		Unguarded + ": no gate has led": {Unguarded: true},
-		"p99 is 96ms, must be < 1ms":    {}, // It does not abort.
+		"p99 is 96ms, must be < 1ms":    {}, // This threshold has no "or abort".
 		"interrupted":                   {},
 	} {
 		judged := func(e Ending) *results.Document {

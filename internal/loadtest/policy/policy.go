@@ -81,7 +81,7 @@ func (p *Policy) TeamRights(name string) (rights gate.Rights, known bool) {
 	return p.teams[i].rights, true
 }
 
-// Logins returns who may open the gate's pages. It is nil if everybody may.
+// Logins returns who may open the gate's web pages. It is nil if everybody may.
 func (p *Policy) Logins() *Logins { return p.logins }
 
 func (p *Policy) teamOf(client string) *team {

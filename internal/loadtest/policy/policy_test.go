@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
+// shops is a policy file with two teams. It begins with a byte order mark.
 const shops = "\ufeff" + `
 operators: ann
 teams:
@@ -94,7 +95,7 @@ func TestALoginNeedsItsOwnLongPassword(t *testing.T) {
 	}
 }
 
-// The file has every key of the released version.
+// The policy file of an earlier release, which has every key of that release, must still be readable.
 func TestAPolicyOfTheReleasedVersionIsRead(t *testing.T) {
 	text, err := os.ReadFile("../../../testdata/released/dec3f642/policy.yaml")
 	require.NoError(t, err)

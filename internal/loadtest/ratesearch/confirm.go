@@ -5,12 +5,14 @@ import "time"
 // afterFailure is the factor by which the rate is lowered after a failed confirmation.
 const afterFailure = 0.95
 
-// confirmLength returns the length of a step that confirms a result. It is longer than all other steps.
+// confirmLength returns the length of a step (a period of load at one rate) that confirms a result. It is longer than
+// all other steps.
 func (c Config) confirmLength() time.Duration { return c.Journey + c.measuring()/4 }
 
-// confirm decides what follows from found, the result of the short steps, and from tests, the long steps that have
-// tested this result. For some seconds, a target with a buffer or a token bucket accepts more load than it can sustain.
-// So no rate is reported unless the lower end of its interval has held in a long step.
+// confirm decides what the search does next. found is the result of the short steps, tests has the long steps that have
+// tested this result, and left is the remaining time. For some seconds, a target with a buffer or a token bucket
+// accepts more load than it can sustain. So no rate is reported unless the lower end of its confidence interval has met
+// all criteria in a long step.
 func confirm(c Config, found Decision, tests []Step, left time.Duration) Decision {
 	next := found
 	next.State, next.Rate, next.Confirms = Searching, max(found.Low, c.Lowest), true

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// Estimate is what is known about the highest rate that holds.
+// Estimate is what is known about the highest rate that holds. A rate holds if its step, a period of load at that rate,
+// meets all criteria.
 type Estimate struct {
 	Rate      float64 // 0: none is known
 	Low, High float64 // a 95 % interval; High is infinite if nothing has failed
@@ -31,7 +32,8 @@ var (
 const (
 	// mishap is the probability that a step is an outlier that says nothing about the target.
 	mishap = 0.04
-	// systematic widens the interval: a step is too short to show what a queue does after minutes.
+	// systematic is the factor that widens the interval for a systematic error: a step is too short to show what a
+	// queue does after minutes.
 	systematic = 1.01
 )
 
@@ -63,8 +65,8 @@ func estimate(low, high float64, steps []Step) Estimate {
 }
 
 // weigh multiplies the probability of each candidate rate by the likelihood of the step's result, assuming that the
-// candidate is the highest rate that holds. The number of episodes, which are bursts of bad requests, has a Poisson
-// distribution.
+// candidate is the highest rate that holds. first is the logarithm of the lowest candidate. The number of episodes,
+// which are bursts of bad requests, has a Poisson distribution.
 func (s Step) weigh(rates []float64, first, power, episode float64) {
 	size := max(1, episode*s.Rate)
 	seen, allowed, all := s.Bad/size, s.Allowed/size, s.Requests/size
@@ -121,9 +123,9 @@ func saturation(steps []Step) (answered throughput) {
 	return answered
 }
 
-// nextNear returns the rate for the next step. It first tries just below the throughput of the overloaded target, which
-// most targets nearly sustain. Later it tries the estimate or, if a step has run there already, a rate on the opposite
-// side of the estimate from the last step.
+// nextNear returns the rate for the next step, given the highest rate that has held and the lowest that has failed. It
+// first tries just below the throughput of the overloaded target, which most targets nearly sustain. Later it tries the
+// estimate or, if a step has run there already, a rate on the opposite side of the estimate from the last step.
 func nextNear(e Estimate, held, failed float64, steps []Step) float64 {
 	if first := 0.96 * saturation(steps).rate; first > 1.1*held && first < failed {
 		return first
@@ -139,7 +141,7 @@ func nextNear(e Estimate, held, failed float64, steps []Step) float64 {
 	return e.Rate
 }
 
-// quantile returns the index below which a share of the sum lies, with its fraction.
+// quantile returns the fractional index below which the given share of the sum of density lies.
 func quantile(density []float64, share float64) float64 {
 	sum := 0.0
 	for _, d := range density {

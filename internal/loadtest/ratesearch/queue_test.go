@@ -6,16 +6,17 @@ import (
 	"time"
 )
 
-// queue is a target with a known capacity: requests wait for one of its servers. Its time is virtual.
+// queue simulates the target of a load test, with a known capacity: requests wait for one of its servers. Its time is
+// virtual.
 type queue struct {
 	servers int
-	service time.Duration
+	service time.Duration // how long a server needs for a request, on average
 	arrive  bool          // arrivals are random, like independent users: M/D/n
 	random  bool          // service times are random too, with an exponential distribution: M/M/n
 	limit   time.Duration // the limit on the p99
 	errors  float64       // share of the requests that fail, at any rate
 	slow    time.Duration // extra time of each response, which occupies no server
-	endless bool          // the steps of the search do not check for growing response times
+	endless bool          // run does not count growing response times as a failure
 	sends   float64       // arrivals a second that the load generator can send; 0: any
 }
 
@@ -41,8 +42,8 @@ func (q queue) highest() float64 {
 	return low
 }
 
-// lateAfterHours returns the share of requests slower than the limit, by simulating a very long step: there is no
-// simple formula for M/D/n.
+// lateAfterHours returns the share of requests slower than the limit, by simulating a very long period of load: there
+// is no simple formula for M/D/n.
 func (q queue) lateAfterHours(rate float64) float64 {
 	q.endless = true
 	length := time.Duration(200_000 / rate * float64(time.Second))
@@ -76,6 +77,7 @@ func (q queue) run(d Decision, random *rand.Rand) Step {
 	length, warmUp, at := d.Length.Seconds(), d.WarmUp.Seconds(), 0.0
 	free, sums := make([]float64, q.servers), make([]float64, int(d.Length/part)+1)
 	counts := make([]float64, len(sums))
+	// last is when the last response arrives. late sums the delays of sending, and whole the response times.
 	s, last, late, whole := Step{Rate: d.Rate, Confirms: d.Confirms}, length, 0.0, 0.0
 	for i := 0; at < length; i++ {
 		service := q.service.Seconds()

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Config bounds a search. Rates are in arrivals a second.
+// Config bounds a search for the highest rate that a target sustains. Rates are in arrivals a second.
 type Config struct {
 	Start   float64       // the first rate
 	Lowest  float64       // the search gives up if this rate does not hold
@@ -42,8 +42,8 @@ type Step struct {
 	// Bad is how many requests were too slow or failed, and Allowed how many may be. Both refer to the criterion whose
 	// limit the step comes closest to, or exceeds the most.
 	Bad, Allowed float64
-	// Late is set if criteria were exceeded since the load generator was late. Such a step says nothing about the
-	// target.
+	// Late is set if criteria were exceeded because the load generator sent too late. Such a step says nothing about
+	// the target.
 	Late bool
 	// Confirms is copied from the Decision that started the step.
 	Confirms bool
@@ -96,7 +96,7 @@ const (
 
 // Plan decides what comes after the steps so far.
 func Plan(c Config, steps []Step) Decision {
-	short := slices.IndexFunc(steps, func(s Step) bool { return s.Confirms })
+	short := slices.IndexFunc(steps, func(s Step) bool { return s.Confirms }) // the number of short steps
 	if short < 0 {
 		short = len(steps)
 	}
@@ -158,7 +158,8 @@ func narrow(c Config, steps []Step) Decision {
 	return d
 }
 
-// lengths returns how long a step takes, and its warm-up.
+// lengths returns how long a step takes, and its warm-up. near says that the rate is near the highest rate that holds,
+// where steps are longer.
 func (c Config) lengths(near bool, rate float64) (length, warmUp time.Duration) {
 	all := c.measuring()
 	length, warmUp = all/45, all/220
@@ -220,6 +221,7 @@ func (b bracket) generatorLimits() bool {
 	return b.late > 0 && (b.failed == 0 || b.delays >= 3 && b.delays > b.failures)
 }
 
+// outOfTime returns the final state of a search that has no time for another step.
 func (b bracket) outOfTime() State {
 	switch {
 	case b.generatorLimits():

@@ -16,7 +16,8 @@ func config() Config {
 	return Config{Start: 10, Lowest: 1, Highest: 1e6, For: 110 * time.Second, Allowed: 0.01}
 }
 
-// search runs a rate search to its end, and checks that it stays within the bounds of c.
+// search runs a search for the highest sustainable rate to its end, against the simulated target q, and checks that it
+// stays within the bounds of c. A step is a period of load at one rate; it holds if the target meets its limits.
 func search(t *testing.T, c Config, q queue, seed uint64) (Decision, []Step) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 1))
@@ -64,7 +65,7 @@ func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		queue        queue
-		near, inside float64 // shares of the searches that end within 5 %, and whose interval has the true rate
+		near, inside float64 // minimum fractions of searches within 5 % of the true rate, and with it in their interval
 	}{
 		{"4 servers, 20 ms", queue{servers: 4, service: 20 * ms, limit: 200 * ms}, 1, 1},
 		{"4 servers, 20 ms, and a high limit", queue{servers: 4, service: 20 * ms, limit: time.Second}, 1, 0.95},
@@ -79,7 +80,7 @@ func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
 			bounds := config()
 			bounds.Start += float64(seed) // so that searches differ where nothing is random
 			d, _ := search(t, bounds, c.queue, uint64(seed))
-			if d.State == Unconfirmed { // a queue with random times may be unlucky in the long step
+			if d.State == Unconfirmed { // the final, longer step that confirms the rate may fail by chance
 				continue
 			}
 			require.Equal(t, Found, d.State, "%s, seed %d", c.name, seed)
@@ -107,7 +108,7 @@ func TestASearchEndsAtTheHighestRateIfAllRatesHold(t *testing.T) {
 	require.Len(t, steps, 9, "10, 20, ... 640, 1000, and 1000 for longer")
 }
 
-func TestATargetThatIsTooSlowHoldsNoRate(t *testing.T) {
+func TestNoRateHoldsIfTheTargetIsTooSlow(t *testing.T) {
 	slow := queue{servers: 100, service: time.Millisecond, limit: 200 * time.Millisecond, slow: time.Second}
 	d, steps := search(t, config(), slow, 1)
 	require.Equal(t, NoneHolds, d.State)
@@ -123,7 +124,7 @@ func TestASearchGoesDownFromARateThatIsTooHigh(t *testing.T) {
 	require.InEpsilon(t, 20, d.Estimate.Rate, 0.05)
 }
 
-func TestTheLoadGeneratorIsTheLimit(t *testing.T) {
+func TestSearchReportsASaturatedLoadGenerator(t *testing.T) {
 	fast := queue{servers: 1, service: 10 * time.Microsecond, limit: 200 * time.Millisecond, sends: 3000}
 	d, _ := search(t, config(), fast, 1)
 	require.Equal(t, Generator, d.State)
@@ -131,7 +132,7 @@ func TestTheLoadGeneratorIsTheLimit(t *testing.T) {
 	require.True(t, math.IsInf(d.High, 1), "the target may hold more")
 }
 
-// A pause of the machine makes a step bad at a low rate. It must not end the search there.
+// A pause of the load generator's machine makes a step fail at a low rate. That must not end the search there.
 func TestOneDisturbedStepDecidesNothing(t *testing.T) {
 	q := queue{servers: 4, service: 20 * time.Millisecond, limit: 200 * time.Millisecond}
 	for disturbed := range 12 {
@@ -183,6 +184,7 @@ func TestOnlySteadilyGrowingResponseTimesCountAsOverload(t *testing.T) {
 	require.False(t, grows(20, 21), "too short")
 }
 
+// Config.Journey is how long one iteration of a user takes.
 func TestEachStepAllowsForTheLengthOfAnIteration(t *testing.T) {
 	plain, c := config(), config()
 	c.Journey = 40 * time.Second

@@ -18,8 +18,8 @@ type chart struct {
 // line is one line of a chart. Missing values interrupt it.
 type line struct {
 	Name   string
-	Class  string // its colour
-	Rest   string // its value for the whole job
+	Class  string // the CSS class that gives the line its colour
+	Rest   string // the value for the whole job
 	Path   string // SVG path, 1000 wide and 100 high
 	Area   string // the path of the area under it, if it has one
 	Points string // the values as text, separated by |
@@ -28,10 +28,10 @@ type line struct {
 	filled bool
 }
 
-// unit is what a chart's values are.
+// unit says how a chart scales and formats its values.
 type unit struct {
-	logarithmic bool // use a logarithmic scale if the values differ widely
-	value, tick func(float64) string
+	logarithmic bool                 // use a logarithmic scale if the values differ widely
+	value, tick func(float64) string // format a data point and an axis label
 }
 
 func perSecond() unit { return unit{value: number, tick: number} }

@@ -89,7 +89,7 @@ func errored(p *series.Point) uint64 { return p.Failed + p.Unknown }
 func p99(p *series.Point) *float64   { return p.P99 }
 
 func answered(p *series.Point) uint64 {
-	if p.Answered == 0 && p.OK > 0 { // results of older versions lack it
+	if p.Answered == 0 && p.OK > 0 { // stored results of older versions lack Answered
 		return p.OK + p.Failed
 	}
 	return p.Answered
@@ -179,7 +179,8 @@ func plannedRates(s *series.Series) []float64 {
 	return values
 }
 
-// mean returns n requests as an average rate while load was due. The wait for the last responses does not count.
+// mean formats n requests as an average rate over the duration of the load. The wait for the last responses does not
+// count.
 func mean(d *results.Document, n float64) string {
 	length := d.Series.LengthMS / 1000
 	if d.Rate > 0 && d.Complete {
@@ -256,7 +257,7 @@ func errorChart(d *results.Document) chart {
 	if len(causes) == 0 && occurs(s.Points, errored) {
 		add("failed or without a response", "e1", errored, total(d, s.Points, errored))
 	}
-	const separate = maxLines - 3
+	const separate = maxLines - 3 // how many causes have a line of their own
 	for i, cause := range causes[:min(len(causes), separate)] {
 		if d.Measured == nil {
 			measured[cause] = float64(sums[cause])
@@ -342,7 +343,7 @@ func groupCharts(d *results.Document, lines []series.Line) []chart {
 	return out
 }
 
-// pointTimes returns when each shown point begins, separated by |.
+// pointTimes returns when each shown point begins, as text.
 func pointTimes(s *series.Series) (out []string) {
 	for i := range shownPoints(s) {
 		at := time.Duration(float64(i) * s.StepMS * float64(time.Millisecond))

@@ -4,8 +4,8 @@
 //	WriteWith, WriteBody    a page that is updated while the job runs, and the content for such an update
 //
 // The page needs nothing besides itself: its charts are SVG, made here, and its Content-Security-Policy forbids the
-// browser to load anything. Without scripts only the values under the pointer are missing. Names, URLs and messages of
-// users are text wherever they appear.
+// browser to load anything. Without JavaScript, only the values shown under the mouse pointer are missing. Names, URLs
+// and messages from users are escaped wherever they appear.
 //
 // A chart has at most maxLines lines. The tables have everything.
 //

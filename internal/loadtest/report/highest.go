@@ -15,16 +15,16 @@ import (
 //go:embed assets/highest.html
 var highestText string
 
-// highest is the part of a page about a search for the highest rate.
+// highest is the section of the HTML report about a search for the highest rate that the target sustains.
 type highest struct {
 	*results.HighestRate
-	Answer string
+	Answer string             // the search's result as a sentence
 	ByRate []results.RateStep // the steps of the search, each a period at one rate; the lowest rate first
 	Curve  chart              // response times by rate
 	Dots   []line             // the steps as dots on Curve
 
 	At       float64 // position of the highest rate, in percent of the chart's width; 0: none
-	From, To float64 // positions of the ends of that rate's interval
+	From, To float64 // positions of the ends of that rate's confidence interval
 }
 
 func highestOf(d *results.Document) *highest {

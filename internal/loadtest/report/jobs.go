@@ -48,7 +48,7 @@ func (j Job) Details() string {
 type Datacenter struct {
 	Name, Manager string // Manager is the manager that leads, or led last
 	Cores, Free   uint32
-	Leaving       bool
+	Leaving       bool // the manager is shutting down
 }
 
 // Problem says why no job can start in the datacenter. It returns "" if a job can start, now or when cores are free.
@@ -69,7 +69,8 @@ func (d Datacenter) InUse() uint32 { return d.Cores - min(d.Free, d.Cores) }
 type List struct {
 	Jobs        []Job
 	Datacenters []Datacenter
-	// StandsBy says who leads in place of this gate, such as "the gate at 10.0.0.7:7400 leads". Then it has no jobs.
+	// StandsBy is set if this gate is a standby, which has no jobs. It says who leads, such as "the gate at
+	// 10.0.0.7:7400 leads".
 	StandsBy string
 	Keeps    bool // the gate keeps earlier results, and lists them at the path "results"
 }
@@ -80,7 +81,7 @@ func WriteLiveJobs(w io.Writer, l List) error {
 	return write(w, listOf(l), Options{Updated: true})
 }
 
-// WriteJobs writes the content of the list only.
+// WriteJobs writes only the HTML of the list, without the page around it.
 func WriteJobs(w io.Writer, l List) error { return pages.ExecuteTemplate(w, "jobs", listOf(l)) }
 
 func listOf(l List) *page {

@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// outcomeTable shows the outcomes of requests. All of its percentages have the same base, which Share names.
+// outcomeTable shows the outcomes of requests. Share is the heading of its percentages, and says what they are a share
+// of.
 type outcomeTable struct {
 	Title, Share string
 	Rows         []outcomeRow
@@ -14,7 +15,7 @@ type outcomeTable struct {
 
 // outcomeRow is one outcome, with its causes.
 type outcomeRow struct {
-	Name, Class string
+	Name, Class string // the outcome, and its CSS class
 	Count, Of   uint64 // Count is a share of Of
 	Causes      []results.Cause
 }

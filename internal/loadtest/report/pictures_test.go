@@ -24,7 +24,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
-// Pictures are for people to look at: the report, the pages of a running job and of a gate, and the terminal view.
+// TestPictures checks nothing. It makes screenshots for people to look at: of the report, the pages of a running job
+// and of a gate, and the terminal view.
 func TestPictures(t *testing.T) {
 	if need.Record() == "" {
 		t.Skip("-record names the folder for the pictures")
@@ -62,7 +63,7 @@ func TestPictures(t *testing.T) {
 	}
 }
 
-// running returns the sample in the middle of its run.
+// running returns the sample result as it would be in the middle of its job.
 func running() *results.Document {
 	d := sample()
 	s := d.Series

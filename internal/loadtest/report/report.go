@@ -68,16 +68,16 @@ type page struct {
 	IsList      bool // the page is a list of jobs
 	Jobs        []Job
 	Datacenters []Datacenter
-	StandsBy    string // see List
-	Keeps       bool   // see List
+	StandsBy    string // which gate leads in place of this gate, if any; see List
+	Keeps       bool   // the gate keeps earlier results; see List
 
 	Runs *runs // set if the page lists the results of earlier jobs
 }
 
 // Options say where a page is shown. The zero value is for a file.
 type Options struct {
-	// Updated makes the page ask its server for updates at PATH/update, which has what WriteBody writes, until a
-	// response has the header Windtunnel-Final.
+	// Updated makes the page poll its server at PATH/update, which serves the output of WriteBody, until a response has
+	// the header Windtunnel-Final.
 	Updated bool
 	OfGate  bool // the page is one folder below the list of a gate's jobs, and links to it
 }
@@ -144,7 +144,7 @@ func (p *page) Running() string {
 	return string(text)
 }
 
-// OldIterations explains a result that counts iterations as requests.
+// OldIterations returns the note for a stored result of an earlier release, which counts iterations as requests.
 func (p *page) OldIterations() string { return results.IterationsNote }
 
 // tile is one of the figures at the top.
@@ -189,8 +189,8 @@ func tilesOf(d *results.Document) []tile {
 // quantile is a row of the table of response times.
 type quantile struct {
 	Name                  string
-	FromPlan, From, Delay *float64
-	Interval              string // the confidence interval of FromPlan
+	FromPlan, From, Delay *float64 // ms: from the planned start, from the real send, and the delay between them
+	Interval              string   // the confidence interval of FromPlan
 }
 
 func quantilesOf(d *results.Document) (out []quantile) {

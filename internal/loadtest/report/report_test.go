@@ -19,6 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
+// written returns the HTML report, the page, of a results document.
 func written(t *testing.T, d *results.Document) string {
 	t.Helper()
 	var out strings.Builder
@@ -63,7 +64,7 @@ func TestChartsMarkTheWarmUpAndTheirLegendsLeaveItOut(t *testing.T) {
 }
 
 // Whatever text of a user appears in a page, it is neither markup nor a script.
-func TestTextOfUsersStaysText(t *testing.T) {
+func TestUserTextIsEscaped(t *testing.T) {
 	const hostile = `</script></title></style><img src=x onerror=alert(1)>"'><b>{{.}}|`
 	text, err := json.Marshal(sample())
 	require.NoError(t, err)
@@ -158,7 +159,7 @@ func TestPageOfARunningJobSaysWhatIsKnown(t *testing.T) {
 	require.Contains(t, written(t, sample()), "Exit code")
 }
 
-// The totals of a running job are newer than its points.
+// The totals of a running job are newer than the points of its time series.
 func TestRatesOfARunningJobIgnoreItsNewerTotals(t *testing.T) {
 	rates := func(newer uint64) []string {
 		d := sample()
@@ -169,7 +170,7 @@ func TestRatesOfARunningJobIgnoreItsNewerTotals(t *testing.T) {
 	require.Equal(t, rates(0), rates(5000))
 }
 
-func TestTheOldestFilesHaveNoCountsOfWorkflows(t *testing.T) {
+func TestOldestResultFileShowsDashesForMissingCounts(t *testing.T) {
 	d, err := results.Read(filepath.Join("../../../testdata/released", "afa659d", "results.json"))
 	require.NoError(t, err)
 	page := written(t, d)
@@ -177,7 +178,7 @@ func TestTheOldestFilesHaveNoCountsOfWorkflows(t *testing.T) {
 	require.Contains(t, page, `<td class="n">99ms</td><td>COMPLETED</td>`)
 }
 
-func TestThePageOfASearchShowsTheCurveAndItsKnee(t *testing.T) {
+func TestPageOfARateSearchShowsTheLatencyCurveAndItsKnee(t *testing.T) {
 	d, high, fast, slow := sample(), 207.0, 21.0, 900.0
 	d.HighestRate = &results.HighestRate{
 		Rate: 200, Low: 190, High: &high, Criteria: "p99 < 200ms", Limit: results.LimitTarget,

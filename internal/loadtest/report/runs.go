@@ -34,8 +34,8 @@ const (
 	maxDrawn = 60  // in a chart
 )
 
-// WriteRuns writes a page that lists the results that a gate has kept. With a name, it lists only jobs with that name,
-// and charts their trend. kept has the newest result first. The page of a single job is at results/ID.
+// WriteRuns writes an HTML page that lists the results that a gate has kept. With a name, it lists only jobs with that
+// name, and charts their trend. kept has the newest result first. Each row links to the job's report at results/ID.
 func WriteRuns(w io.Writer, name string, kept []protocol.KeptResult) error {
 	p := &page{Document: &results.Document{Name: "Results"}, Runs: &runs{Name: name}}
 	for _, k := range kept {
@@ -76,6 +76,7 @@ func (p *page) drawRuns(newest []run) {
 	p.Charts, p.Points = []section{{"By run", []chart{latency, failed}}}, strings.Join(times, "|")
 }
 
+// measured returns d in milliseconds, or NaN for 0, which means that nothing was measured.
 func measured(d time.Duration) float64 {
 	if d == 0 {
 		return math.NaN()

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// internal/dev/pictures takes the manual's screenshot of this page.
+// The HTML report of the sample result must not carry the notice for results of earlier versions. With -record, the
+// test writes the report to a file, from which internal/dev/pictures takes the screenshot for the manual.
 func TestTheSamplePageShowsACurrentResult(t *testing.T) {
 	d := sample()
 	for i := range d.Workflows {

@@ -97,6 +97,7 @@ func add(c *results.Counts, p series.Point) {
 	c.Requests, c.OK, c.Failed, c.Unknown = c.Requests+*p.Sent, c.OK+p.OK, c.Failed+p.Failed, c.Unknown+p.Unknown
 }
 
+// merge adds the point of one workflow to the point of the whole job.
 func merge(all *series.Point, p series.Point) {
 	planned, sent := *p.Planned, *p.Sent
 	if all.Planned != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 )
 
-// scale maps values to the height of a chart: 0 is its lower edge, 100 its upper one.
+// scale maps values to positions along an axis of a chart, from 0 to 100.
 type scale struct {
 	low, high   float64
 	logarithmic bool
@@ -44,7 +44,7 @@ func newScale(values []float64, logarithmic bool) scale {
 	return scale{high: math.Ceil(high/step-1e-9) * step}
 }
 
-// at returns the height of a value.
+// at returns the position of a value on the axis.
 func (s scale) at(v float64) float64 {
 	if s.logarithmic {
 		v = 100 * (math.Log(max(v, s.low)) - math.Log(s.low)) / (math.Log(s.high) - math.Log(s.low))
@@ -131,7 +131,7 @@ func shortTime(d time.Duration) string {
 	return text
 }
 
-// number returns a count or a rate with at most three digits after the first: 12.5, 1,234, 1.25M.
+// number formats a count or a rate briefly: 12.5, 1,234, 12.5M.
 func number(v float64) string {
 	switch {
 	case v >= 1e9:

@@ -69,7 +69,8 @@ func (p *page) Time() string {
 	return text
 }
 
-// MarkOf returns what is known of a threshold. While the job runs, the figures may lack lost or late requests.
+// MarkOf returns the badge that says whether a threshold holds. While the job runs, the figures may lack lost or late
+// requests.
 func (p *page) MarkOf(t *results.Threshold) badge {
 	switch live := p.Live; {
 	case t.Accepted:

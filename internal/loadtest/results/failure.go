@@ -93,6 +93,7 @@ func (e *Exchange) Text() string {
 	return text
 }
 
+// marked returns the text with mark at the beginning of each line.
 func marked(mark, text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Encode returns the content of a file. Each point of the series has a line.
+// Encode returns the content of a results.json. Each point of the time series has its own line.
 func Encode(d *Document) ([]byte, error) {
 	head := *d
 	head.Series = nil

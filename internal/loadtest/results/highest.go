@@ -23,10 +23,10 @@ type HighestRate struct {
 
 // What ended a search, in HighestRate.Limit.
 const (
-	LimitTarget    = "target"
-	LimitGenerator = "generator"
-	LimitTime      = "time"
-	LimitStopped   = "stopped" // by an interrupt, or the gate is gone
+	LimitTarget    = "target"    // the target exceeds the criteria at higher rates
+	LimitGenerator = "generator" // the load generator cannot send a higher rate
+	LimitTime      = "time"      // every rate has held, until the time or the range of rates was used up
+	LimitStopped   = "stopped"   // by an interrupt, or the gate is gone
 	// LimitUnconfirmed means that there is no verdict: the rate that short steps have found did not hold in a longer
 	// step.
 	LimitUnconfirmed = "unconfirmed"
@@ -51,9 +51,9 @@ type RateStep struct {
 
 // The values of RateStep.Result.
 const (
-	StepHolds   = "holds"
-	StepExceeds = "exceeds"
-	StepLate    = "late"
+	StepHolds   = "holds"   // the target has met the criteria
+	StepExceeds = "exceeds" // the target has not met them
+	StepLate    = "late"    // the load generator was late, so the step does not judge the target
 )
 
 // Text returns a rate with its unit.

@@ -5,8 +5,12 @@ import (
 	"time"
 )
 
-// Measured are the totals by which the target is judged. They lack the requests that were planned in the warm-up, and
-// the times of requests that failed at once without a response. Fields mean the same as in Document.
+// Measured are the totals by which the target, the service under load, is judged. They lack the requests that were
+// planned in the warm-up, and the times of requests that failed at once without a response. Fields mean the same as in
+// Document.
+//
+// ByEnd is set if requests were assigned to the warm-up by when they ended, not by when they were planned. SettledMS is
+// the time from which the time series contains no request of the warm-up.
 type Measured struct {
 	ByEnd     bool    `json:"by_end,omitempty" jsonschema:"the warm-up has the requests that ended in it"`
 	SettledMS float64 `json:"settled_ms,omitempty" jsonschema:"from then on the series has nothing of the warm-up"`

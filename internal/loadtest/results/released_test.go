@@ -9,8 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The files are: the result of a job with steps, as its client has written it and as its gate has kept it; a result
-// with the record of an incident; a result with measured totals; and a result with ranges in its thresholds.
+// Each folder is named after the commit of a release. The files are, in order: the result of a job with steps, as its
+// client wrote it; the same result as its gate stored it; a result with the record of an incident; a result with totals
+// for the measured part of the job; and a result with ranges in its thresholds.
 func TestResultsOfReleasedVersionsAreReadAndWritten(t *testing.T) {
 	names := []string{
 		"dec3f642/results.json", "dec3f642/results/j65dbpvp.json", "f39a7f30/results.json", "ce261851/results.json",
@@ -20,7 +21,7 @@ func TestResultsOfReleasedVersionsAreReadAndWritten(t *testing.T) {
 		path := filepath.Join("../../../testdata/released", name)
 		old, err := os.ReadFile(path)
 		require.NoError(t, err)
-		matches(t, old)
+		matches(t, old) // the file matches the JSON schema
 		d, err := Read(path)
 		require.NoError(t, err)
 		written, err := Encode(d)

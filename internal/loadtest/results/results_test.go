@@ -69,6 +69,7 @@ func open(s *jsonschema.Schema) {
 	}
 }
 
+// TestSchemaIsFresh checks that the stored schema file is what the type Document generates.
 func TestSchemaIsFresh(t *testing.T) {
 	fresh, err := json.MarshalIndent(schema(t), "", "  ")
 	require.NoError(t, err)

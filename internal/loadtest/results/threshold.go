@@ -46,7 +46,8 @@ func (t *Threshold) Finding() string {
 // IsMinor reports whether the threshold is a built-in limit at its default value. Views leave it out while it holds.
 func (t *Threshold) IsMinor() bool { return t.Default && !t.isDefaultCondition() }
 
-// isDefaultCondition reports whether the threshold is the default on errors. Built-in limits have no operator.
+// isDefaultCondition reports whether the threshold is the default condition on the error rate. Of all defaults, only
+// that condition has an operator in its Limit; the built-in limits have none.
 func (t *Threshold) isDefaultCondition() bool { return t.Default && t.Limit == t.Bound() }
 
 // Bound returns the limit with its operator. The built-in limits are stored without an operator, and are maxima.

@@ -13,7 +13,7 @@ func Duration(ms float64) time.Duration {
 }
 
 // TimeFigure is one statistic of Quantiles, such as the mean or the p99. Its Condition names the statistic, and has no
-// limit.
+// limit. Of returns the statistic's value, in milliseconds.
 type TimeFigure struct {
 	threshold.Condition
 	Of func(*Quantiles) *float64
@@ -36,7 +36,8 @@ func TimeFigures() []TimeFigure {
 }
 
 // RangeOf returns the lowest and the highest value that a statistic could have if the untimed requests, which have no
-// response time, were included. Older results store no ranges, so the nearest quantiles that they have are the bounds.
+// response time, were included. Older stored results have no ranges, so for them the bounds are estimated from the
+// nearest stored quantiles.
 func (q *Quantiles) RangeOf(f *TimeFigure, untimed uint64) *Range {
 	if r := q.Ranges[f.Name]; r != nil {
 		return r

@@ -48,12 +48,12 @@ func (d *Document) Explanation() string {
 	return reason + " (" + message + ")"
 }
 
-// Live is what only the views of a job without a result show.
+// Live has what is shown only while a job is live, that is, while it has no final result yet.
 type Live struct {
 	Paused   bool
 	Place    uint32   // in the queue, 1 is next; 0 if the job does not wait
 	InFlight uint64   // requests that wait for their responses
-	Losses   []string // what the gate has reported as lost, and who has taken over
+	Losses   []string // the losses of workers that the gate has reported, and who has taken over
 	Stale    string   // why the figures are not current; "" if they are
 }
 
@@ -86,7 +86,7 @@ func Sum(byReason map[string]uint64) (sum uint64) {
 	return sum
 }
 
-// Headline is a job's row in a list: the verdict and the main figures of Document.AsMeasured.
+// Headline is a job's row in a list: the verdict and the main figures, without the warm-up (see Document.AsMeasured).
 type Headline struct {
 	Verdict  string // "" while the job is live
 	Reason   string
@@ -113,7 +113,8 @@ func (d *Document) Headline() Headline {
 	}
 }
 
-// State returns the state of the job as lists show it: "RUNNING, warm-up" or "PAUSED" in place of the gate's RUNNING.
+// State returns the state of the job as lists show it, such as "RUNNING, warm-up" or "PAUSED". ofGate is the state that
+// the gate reports.
 func (h *Headline) State(ofGate string) string {
 	switch {
 	case h.Stale:

@@ -29,7 +29,7 @@ import (
 // Rows wait for the output in blocks.
 const (
 	blockSize = 256 << 10 // bytes
-	maxBlocks = 128       // before the temporary file, and as many after it: 64 MB in all
+	maxBlocks = 128       // in each of two queues, before and after the temporary file: 64 MB in all
 )
 
 // header names the columns. Times of day are UTC, durations are milliseconds.
@@ -39,7 +39,7 @@ const header = "planned,sent,datacenter,workflow,step,outcome,status,cause,respo
 // Table is a table that is being written. Any goroutine may add rows.
 type Table struct {
 	blocks  chan []byte // to be written
-	written chan error
+	written chan error  // the results of the two goroutines that create starts
 
 	mu     sync.Mutex
 	block  []byte // the block that is being filled
@@ -52,6 +52,7 @@ func Create(write func(fill func(io.Writer) error) error, marked bool) *Table {
 	return create(write, marked, maxBlocks, &spool{})
 }
 
+// create is Create with queues of waiting blocks each, and with the temporary file overflow between the queues.
 func create(write func(fill func(io.Writer) error) error, marked bool, waiting int, overflow *spool) *Table {
 	t := &Table{blocks: make(chan []byte, waiting), written: make(chan error, 2)}
 	if marked {

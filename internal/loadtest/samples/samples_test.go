@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// machine is an Env with only the methods that the table needs.
+// machine is a core.Env with fixed clocks. It has only the methods that a Table, the CSV writer under test, needs.
 type machine struct{ core.Env }
 
 func (machine) Now() core.Instant { return core.Instant(time.Hour) }
@@ -80,7 +80,7 @@ func TestEachRequestIsARow(t *testing.T) {
 	require.EqualValues(t, 3, counted.Counts.Failed, "everything is passed on")
 }
 
-// addRows adds numbered rows, each of which fills a block.
+// addRows adds n numbered rows. Each is large enough to fill one of the table's buffers (blocks).
 func addRows(t *testing.T, table *Table, n int) {
 	require.NoError(t, table.Engine(sending(func(to load.Recorder) {
 		for i := range n {
@@ -89,6 +89,7 @@ func addRows(t *testing.T, table *Table, n int) {
 	})).Run(t.Context(), machine{}, load.Assignment{}, &load.Tally{}))
 }
 
+// requireRows requires that a CSV text has the n rows of addRows, in order.
 func requireRows(t *testing.T, table io.Reader, n int) {
 	all, err := csv.NewReader(table).ReadAll()
 	require.NoError(t, err)
@@ -98,7 +99,7 @@ func requireRows(t *testing.T, table io.Reader, n int) {
 	}
 }
 
-func TestAStalledOutputCostsNoRowAndDelaysNoRequest(t *testing.T) {
+func TestAStalledOutputLosesNoRowAndDelaysNoRequest(t *testing.T) {
 	var out bytes.Buffer
 	stalled, folder := make(chan struct{}), t.TempDir()
 	table := create(func(fill func(io.Writer) error) error {

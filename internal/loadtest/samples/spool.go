@@ -32,7 +32,7 @@ func (s *spool) pass(in <-chan []byte, out chan<- []byte) (err error) {
 				in = nil
 			case next == nil:
 				next = block
-			case s.put(block) != nil: // without a file, wait for the output
+			case s.put(block) != nil: // the file cannot be written, so block until out has taken all waiting blocks
 				for next != nil {
 					out <- next
 					next, err = s.take()

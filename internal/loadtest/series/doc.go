@@ -8,7 +8,7 @@
 //
 // A request belongs to the second in which it ended. A point covers one second at first. When a job has more than
 // MaxPoints points, adjacent points are merged in pairs, so a day takes as much memory as ten minutes. The newest
-// points can still change: workers report late, and a window that is revised replaces its older value.
+// points can still change: workers report late, and a window that is revised replaces its previous value.
 //
 // What a gate counted without a window is in the job's result only.
 //

@@ -23,7 +23,8 @@ const normal = 1.959964
 // over time. The distribution of response times then maps both bounds to durations (Woodruff, JASA 1952).
 type Interval func(q float64) (low, high time.Duration, ok bool)
 
-// Timed selects times: those of a workflow's requests, of one of its steps, or of its iterations.
+// Timed selects which durations are meant: the response times of a workflow's requests or of one of its steps, or the
+// durations of its iterations.
 type Timed struct {
 	Workflow   string // "" stands for all
 	Step       string
@@ -44,6 +45,7 @@ func (of Timed) add(sum *stats.Sketch, workflow string, t *stats.Tally) {
 	}
 }
 
+// ofCell returns the selected times of a cell, which holds the statistics of one interval of time.
 func (of Timed) ofCell(c *cell) *stats.Sketch {
 	if of.Iterations {
 		return &c.durations
@@ -51,8 +53,8 @@ func (of Timed) ofCell(c *cell) *stats.Sketch {
 	return &c.latency
 }
 
-// Intervals returns the confidence intervals for the times that of selects, from the offset from on. If times is not
-// nil, the quantiles are taken from times, and the series only tells how much they vary.
+// Intervals returns the confidence intervals for the selected times. It ignores the part of the series before the
+// offset from. If times is not nil, the quantiles are taken from times, and the series only tells how much they vary.
 func (r *Recorder) Intervals(of Timed, from time.Duration, times *stats.Sketch) Interval {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,6 +101,7 @@ func batches(points []stats.Sketch) (out []stats.Sketch) {
 	return out
 }
 
+// interval returns the confidence interval for the quantile q of all batches together.
 func interval(batches []stats.Sketch, q float64) (low, high time.Duration, ok bool) {
 	var all stats.Sketch
 	for i := range batches {
@@ -107,6 +110,7 @@ func interval(batches []stats.Sketch, q float64) (low, high time.Duration, ok bo
 	return intervalOf(&all, batches, q)
 }
 
+// intervalOf returns the confidence interval for the quantile q of all. The batches tell how much it varies.
 func intervalOf(all *stats.Sketch, batches []stats.Sketch, q float64) (low, high time.Duration, ok bool) {
 	if all.Count() == 0 {
 		return 0, 0, false

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// simulated returns the response times of a job at 20/s, in which the target is ten times slower for a fifth of the
-// time: for slow seconds at a time, if that is not 0.
+// simulated returns the response times of a job at 20 requests a second, with one sketch for each second. Unless slow
+// is 0, the target is ten times slower for a fifth of the time, in bursts that last slow seconds on average.
 func simulated(random *rand.Rand, seconds int, slow float64) []stats.Sketch {
 	points, isSlow := make([]stats.Sketch, seconds), slow > 0 && random.Float64() < 0.2
 	for i := range points {
@@ -33,8 +33,8 @@ func simulated(random *rand.Rand, seconds int, slow float64) []stats.Sketch {
 	return points
 }
 
-// An interval contains the true quantile about as often as its confidence level says, even if slow requests come in
-// bursts.
+// A confidence interval contains the true quantile about as often as its confidence level says, even if slow requests
+// come in bursts.
 func TestIntervalsContainTheQuantileOftenEnough(t *testing.T) {
 	for _, c := range []struct {
 		slow      float64

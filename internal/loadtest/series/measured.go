@@ -14,7 +14,7 @@ type Measured struct {
 	// requests.
 	Partial bool
 
-	places tallies
+	places tallies        // by datacenter and workflow
 	parts  map[place]*Sum // caches the results of Of
 }
 

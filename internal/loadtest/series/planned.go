@@ -51,7 +51,7 @@ func (r *Recorder) change(all []protocol.WorkflowChange) {
 	}
 }
 
-// delays are times by workflow.
+// delays has a duration for each workflow, by the workflow's name.
 type delays map[string]time.Duration
 
 // startDelays returns how long after the start of its first window the load of each workflow started. Windows start at
@@ -91,7 +91,8 @@ func (r *Recorder) startDelays() delays {
 
 func (r *Recorder) updateDelays() {
 	if now := r.startDelays(); !maps.Equal(now, r.delays) {
-		r.delays, r.changed = now, r.table.first // what was due in each point is different
+		// The delays decide what was due in each point, so all points are recomputed.
+		r.delays, r.changed = now, r.table.first
 	}
 }
 
@@ -106,7 +107,8 @@ func (r *Recorder) loadStart() time.Duration {
 	return start
 }
 
-// planned returns how many requests are due in a time step at a place, or nil if that is not known, as for iterations.
+// planned returns how many requests are due in a time step, for the job, workflow or datacenter that at names. It
+// returns nil if that is not known, as for iterations.
 func (r *Recorder) planned(at place, step int) *uint64 {
 	sum, known := uint64(0), false
 	for of, plan := range r.plans {

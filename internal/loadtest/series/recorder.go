@@ -19,7 +19,7 @@ import (
 type Config struct {
 	Window      time.Duration        // length of the job's windows; 0: as the gate reports, or else guessed
 	Plans       map[string]load.Plan // by workflow: for Point.Planned
-	Datacenters []string             // over which the plans are split, in the job's order
+	Datacenters []string             // the datacenters over which the plans are split, in the job's order
 	WarmUp      time.Duration        // from the first window on; Measured leaves it out
 	Later       []string             // workflows that start after others have ended
 	After       map[string][]string  // by workflow: the workflows that it waits for; nil if only Later is known
@@ -32,7 +32,9 @@ type Step struct {
 	Pause time.Duration `json:"pause,omitempty"` // mean pause after the step's response
 }
 
-// Recorder records one job. Its methods are safe for concurrent use.
+// Recorder turns the windows of one job into time series. Each series is identified by a place: the job, a workflow, a
+// step of a workflow, or a datacenter. A window has parts, each with the statistics of one workflow. Its methods are
+// safe for concurrent use.
 type Recorder struct {
 	config Config
 	ended  chan struct{}
@@ -41,18 +43,18 @@ type Recorder struct {
 	mu      sync.Mutex
 	plans   map[place]load.Plan // each workflow's whole plan, and its part in each datacenter
 	changes int                 // number of load changes that plans include
-	table   *table              // nil before the first window
+	table   *table              // the sums by place and time step; nil before the first window
 	started map[string]int64    // by workflow: its first window
 	last    map[string]int64    // by workflow: its last window
 	sending map[string]int64    // by workflow: the last window with sends, if its workers report sends
 	iterate map[string]bool     // workflows whose arrivals are iterations
-	steps   map[place]activity  // by workflow and step
+	steps   map[place]activity  // by workflow and step: the last window with sends
 	delays  delays              // by workflow: how far into its first window its load started
 	causes  map[string]uint64   // failures by cause that the table has counted so far
 
 	completed  bool     // the job has sent all of its load
-	whole      []string // see wholeWorkflows
-	stopped    delays   // see stoppedAfter; nil until the job has ended
+	whole      []string // the workflows that have sent all their arrivals
+	stopped    delays   // by workflow: when its load was stopped early; nil until the job has ended
 	hasAllEnds bool     // last is known for each workflow, even if some windows were reduced to their counts; see gap
 
 	rules   []measured.Applied // from the result: how much of each workflow is warm-up
@@ -63,7 +65,7 @@ type Recorder struct {
 	storedBefore int64          // every window before this index is in the table
 
 	warming, measured tallies // sums of the table's windows during the warm-up, and after it
-	mixed             bool    // see divide
+	mixed             bool    // some statistics count as warm-up only because they were merged; see divide
 
 	points  map[place][]Point // as the last call of Series returned them
 	width   int64             // the table's width at that call

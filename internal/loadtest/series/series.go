@@ -58,7 +58,7 @@ type Point struct {
 	// may appear a second before its requests do.
 	Errors map[string]uint64 `json:"errors,omitempty" jsonschema:"failed and unanswered requests by cause"`
 
-	started uint64 // Sent, if it is known
+	started uint64 // the number of requests sent; Sent points to it if the job has recorded that number
 }
 
 // Phase is one of the phases of the requests in one time step. See stats.PhaseTimes.

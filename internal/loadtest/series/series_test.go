@@ -12,11 +12,12 @@ import (
 )
 
 const (
-	size  = 250 * time.Millisecond
-	first = int64(7_000_000_000)
+	size  = 250 * time.Millisecond // the length of a window
+	first = int64(7_000_000_000)   // the index of the first window, counted from 1970
 )
 
-// windowOf returns a window in which each part counted n requests of a millisecond, one of them failed.
+// windowOf returns the window k after the first. Each of its parts has n requests that took a millisecond, of which one
+// has failed.
 func windowOf(k int64, revision uint32, n int, parts ...place) stats.Window {
 	w := stats.Window{K: first + k, Revision: revision}
 	for _, at := range parts {
@@ -35,6 +36,7 @@ func windowOf(k int64, revision uint32, n int, parts ...place) stats.Window {
 	return w
 }
 
+// two has the two parts of most tests' job: one workflow in two datacenters.
 var two = []place{{datacenter: "dc-a", workflow: "login"}, {datacenter: "dc-b", workflow: "login"}}
 
 func sent(points []Point) (sum uint64) {
@@ -44,7 +46,7 @@ func sent(points []Point) (sum uint64) {
 	return sum
 }
 
-func TestPointsOfAJob(t *testing.T) {
+func TestWindowsAddUpToThePointsOfTheTimeSeries(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(80), Duration: 2 * time.Second}
 	r := New(Config{
 		Window: size, Plans: map[string]load.Plan{"login": plan, "later": plan}, Datacenters: []string{"dc-a", "dc-b"},
@@ -116,7 +118,8 @@ func TestLoadStartsWithinAWindow(t *testing.T) {
 	require.EqualValues(t, 160, planned)
 }
 
-// Only the first windows show when load started. They are not kept in a long job.
+// Only the first windows show when the load started, and the recorder drops them in a long job. The result must be the
+// same whether or not Series was called before that.
 func TestPlannedRatesDoNotDependOnCallsOfSeries(t *testing.T) {
 	const last = 400
 	plans := map[string]load.Plan{"login": {Rate: load.PerSecond(80), Duration: last * size}}
@@ -221,6 +224,7 @@ func TestWindowSizeFollowsFromTheClock(t *testing.T) {
 	require.Equal(t, size, windowSize(0, now))
 }
 
+// spanOf returns for how long the job's load was due, without the warm-up.
 func spanOf(r *Recorder, warmUp time.Duration) time.Duration {
 	return r.Span(r.Workflows(""), warmUp).Length
 }
@@ -276,6 +280,7 @@ func TestRequestsAndResponsesAreSeparateTimeSeries(t *testing.T) {
 	require.InDelta(t, 20, r.Throughput(), 1e-9)
 	require.True(t, r.Series().KnowsSent())
 
+	// Workers of an earlier release do not report Counts.Started.
 	earlier := New(Config{Window: time.Second})
 	earlier.Callbacks().Windows([]stats.Window{{K: first, Revision: 1, Parts: []stats.Part{
 		{Datacenter: "dc-a", Workflow: "login", Tally: stats.Tally{Counts: stats.Counts{OK: 20}}},
@@ -283,7 +288,7 @@ func TestRequestsAndResponsesAreSeparateTimeSeries(t *testing.T) {
 	require.Nil(t, earlier.Series().Points[0].Sent, "its workers have not reported it")
 }
 
-func TestWorkflowsThatWaitForEachOtherAreNotOnTime(t *testing.T) {
+func TestAWorkflowThatStartsLateWithoutADependencyCountsAsLate(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
 	for _, c := range []struct {
 		second int64 // when the second workflow started
@@ -323,7 +328,7 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 		name      string
 		cancelled uint64
 		want      time.Duration
-		planned   uint64 // in the last point
+		planned   uint64 // the requests that are planned for the last point of the series
 	}{
 		{"all arrivals are accounted for", plan.Arrivals() - 40, time.Second, 5},
 		{"most have waited for a connection", plan.Arrivals() - 10, time.Second, 5},

@@ -22,8 +22,8 @@ type Span struct {
 	Length time.Duration
 	// Late is the part of Length that late starts have added, as when workflows have waited for each other's cores.
 	Late time.Duration
-	// ByWindows is set if the duration comes from the windows, because a plan does not determine it. That is so for
-	// users, who send until their last iterations end.
+	// ByWindows is set if the duration comes from the windows, because a plan does not determine it. That is so for a
+	// plan with a number of users, who send until their last iterations end.
 	ByWindows bool
 }
 
@@ -47,7 +47,7 @@ func (r *Recorder) workflows(step string) []string {
 	})
 }
 
-// Span returns the span of the requests of some workflows so far. warmUp is the job's, or 0.
+// Span returns the span of the requests of some workflows so far. warmUp is the length of the job's warm-up, or 0.
 func (r *Recorder) Span(workflows []string, warmUp time.Duration) Span {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -122,7 +122,8 @@ func union(all []period) (sum time.Duration) {
 	return sum
 }
 
-// due returns the part of a workflow's plan that has load and has run. For tail, see elapsed.
+// due returns the part of a workflow's plan that has load and has run. With tail, it includes the time in which the
+// last iterations were still sending.
 func (r *Recorder) due(workflow string, tail bool) period {
 	plan, p := r.config.Plans[workflow], period{to: r.elapsed(workflow, tail)}
 	setsRate := func(c load.Change) bool { return c.Action == load.SetRate }

@@ -7,13 +7,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// activity is the last window in which a step of a workflow has sent.
+// activity records when a step of a workflow has last sent a request, and how many requests it has sent.
 type activity struct {
-	last int64
+	last int64  // the index of the last window in which the step has sent
 	sent uint64 // 0 if the workers report no sends; last is then a window in which requests ended
 }
 
-// noteSteps records in which window the steps of a part were active.
+// noteSteps records that the steps of p, one workflow's statistics in one datacenter, were active in window k.
 func (r *Recorder) noteSteps(k int64, p *stats.Part) {
 	for i := range p.Tally.Steps {
 		at, sent := place{workflow: p.Workflow, step: p.Tally.Steps[i].Name}, p.Tally.Steps[i].Counts.Started
@@ -42,9 +42,9 @@ func (r *Recorder) uncountSteps(w *stats.Window) {
 // Steps returns the planned steps of a workflow, or nil if they are not known.
 func (r *Recorder) Steps(workflow string) []Step { return r.config.Steps[workflow] }
 
-// Carried returns how many requests of some steps of a workflow belong to iterations that have begun in the warm-up.
-// These requests are measured, but are not part of the load that was due in the Span. steps has the measured requests
-// of all steps.
+// Carried estimates how many measured requests were carried over from the warm-up: their iterations began during it.
+// They are not part of the load that was due in the Span. steps has the measured requests of all steps of the workflow,
+// and has selects the steps to count.
 //
 // A step is due later than its iteration by the pauses and the response times before it, so it is measured for that
 // much longer.

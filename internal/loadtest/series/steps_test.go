@@ -29,7 +29,8 @@ func TestStepsOfSeveralWorkflowsAreAllMeasured(t *testing.T) {
 	require.EqualValues(t, 2, counts["0"])
 }
 
-// The workflow buy has the steps login and pay, and browse has neither. No window shows the step pay.
+// The span is for how long load was due after the warm-up. The workflow buy has the steps login and pay, and browse has
+// neither. No window shows the step pay.
 func TestTheSpanComesFromThePlans(t *testing.T) {
 	const s = time.Second
 	constant := load.Plan{Rate: load.PerSecond(1), Duration: 10 * s}
@@ -62,7 +63,7 @@ func TestTheSpanComesFromThePlans(t *testing.T) {
 }
 
 // Two iterations a second begin for 20 s, and each reaches the step pay 6 s later. After a warm-up of 10 s, pay is
-// measured for 16 s.
+// measured for 16 s. So 12 of its 32 requests are "carried" over from iterations that have begun in the warm-up.
 func TestCarriedCountsRequestsOfIterationsBegunInTheWarmUp(t *testing.T) {
 	const s = time.Second
 	r := New(Config{
@@ -78,7 +79,8 @@ func TestCarriedCountsRequestsOfIterationsBegunInTheWarmUp(t *testing.T) {
 	require.Zero(t, r.Carried("buy", 10*s, steps, func(step string) bool { return step == "login" }))
 }
 
-// Iterations begin for 4 s, and send their second step 3 s later. The last window comes again with a late entry.
+// Iterations begin for 4 s, and send their second step 3 s later. The last window comes again with a late entry. That
+// must not look like a worker that has started late, and so sends after the end of the plan.
 func TestARevisedWindowShowsNoLateWorker(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(1), Duration: 4 * time.Second}
 	r := New(Config{Window: time.Second, Plans: map[string]load.Plan{"buy": plan}})

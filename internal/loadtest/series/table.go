@@ -23,17 +23,18 @@ type place struct{ datacenter, workflow, step string }
 // cell is what happened to requests in one time step of the table at one place.
 type cell struct {
 	counts         stats.Counts
-	iterations     uint64 // number of iterations that ended
-	unconnected    uint64 // the failed requests that got no response
-	untimed        uint64 // the part of unconnected that failed at once: charts leave out their times
-	latency, delay stats.Sketch
+	iterations     uint64       // number of iterations that ended
+	unconnected    uint64       // the failed requests that got no response
+	untimed        uint64       // the part of unconnected that failed at once: charts leave out their times
+	latency, delay stats.Sketch // the response times, and how late requests were sent
 	durations      stats.Sketch // of the iterations
 	phases         *stats.PhaseTimes
-	errors         map[string]uint64
+	errors         map[string]uint64 // the number of failures, by cause
 }
 
-// Responses returns how many requests got a response. A refused connection has failed without a response. Windows do
-// not record the causes of failures, so only the phases identify responses: each response has a transfer phase.
+// Responses returns how many requests got a response. Counts.Answered also includes requests that failed without a
+// response, such as refused connections. Windows do not record the causes of failures, so only the timed phases of
+// requests identify responses: each response has a transfer phase.
 func Responses(r *stats.Requests) uint64 {
 	if r.Measures.Phases == nil {
 		return r.Counts.Answered()
@@ -93,18 +94,18 @@ type table struct {
 	named map[place]bool // the workflow steps that have a line; shared with copies of the table
 }
 
-// newTable returns an empty table with steps of a second, or of one window if that is longer.
+// newTable returns an empty table with time steps of a second, or of one window if that is longer.
 func newTable(first int64, window time.Duration) *table {
 	width := int64((time.Second + window - 1) / window)
 	return &table{first: first, width: width, lines: map[place][]cell{}, named: map[place]bool{}}
 }
 
-// emptyCopy returns an empty table with the same steps.
+// emptyCopy returns an empty table with the same time steps.
 func (t *table) emptyCopy() *table {
 	return &table{first: t.first, width: t.width, steps: t.steps, lines: map[place][]cell{}, named: t.named}
 }
 
-// step returns the step of window k. A window before the first belongs to the first step.
+// step returns the time step of window number k. A window before the first belongs to the first time step.
 func (t *table) step(k int64) int { return int(max(0, k-t.first) / t.width) }
 
 // reach makes room for window k.
@@ -167,6 +168,7 @@ func (t *table) add(w *stats.Window) {
 	}
 }
 
+// addStep adds c to the line of a workflow's step at window k, unless maxSteps other steps have the lines.
 func (t *table) addStep(where place, c *cell, k int64) {
 	if !t.named[where] {
 		if len(t.named) == maxSteps {
@@ -177,7 +179,7 @@ func (t *table) addStep(where place, c *cell, k int64) {
 	t.at(where, k).merge(c)
 }
 
-// sum returns cell i at a place, with the same cell of newer added. The caller must not change the result.
+// sum returns cell i at a place, plus the same cell of the table newer. The caller must not change the result.
 func (t *table) sum(where place, newer *table, i int) (sum cell) {
 	if line := t.lines[where]; i < len(line) {
 		sum = line[i]

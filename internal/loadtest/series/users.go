@@ -23,6 +23,7 @@ func (r *Recorder) WarmUpShare(workflow string, warmUp time.Duration) float64 {
 	}
 	var within, all float64
 	for _, s := range plan.Stages {
+		// area returns the user-seconds of the stage's first d, while the number of users changes linearly.
 		area := func(d time.Duration) float64 {
 			rise := float64((float64(s.To) - float64(s.From)) * d.Seconds() / s.For.Seconds())
 			return float64(d.Seconds() * (float64(s.From) + rise/2))

@@ -12,6 +12,7 @@ import (
 func TestWarmUpShareIsAFractionOfThePlannedUserTime(t *testing.T) {
 	const s = time.Second
 	plan := load.WithUsers(load.Stage{To: 10, For: 10 * s}, load.Stage{From: 10, To: 10, For: 15 * s})
+	// The workflow "later" starts after other workflows, so its part of the warm-up is not known here.
 	r := &Recorder{config: Config{Plans: map[string]load.Plan{"first": plan, "later": plan}, Later: []string{"later"}}}
 	require.InDelta(t, 12.5/200, r.WarmUpShare("first", 5*s), 1e-9)
 	require.InDelta(t, 100.0/200, r.WarmUpShare("first", 15*s), 1e-9)

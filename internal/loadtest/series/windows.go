@@ -28,7 +28,7 @@ func (r *Recorder) delay(workflow string) time.Duration {
 		return delay
 	}
 	if _, known := r.config.Plans[workflow]; known {
-		return r.config.Window / 2
+		return r.config.Window / 2 // The delay is not known, so assume the middle of the window.
 	}
 	return 0
 }
@@ -105,15 +105,15 @@ func (r *Recorder) seriesEnd() time.Duration {
 	switch rest := r.newest() - end; {
 	case r.stopped == nil || rest < 0 || rest >= r.config.Window:
 		return r.newest()
-	case rest == 0 && !r.completed && len(r.stopped) == 0: // the moment is not known, as with users
+	case rest == 0 && !r.completed && len(r.stopped) == 0: // the exact end is unknown, as in a closed model
 		return end - r.config.Window/2
 	}
 	return end
 }
 
 // stoppedAfter returns for how long arrivals were due in the workflows that were stopped early. Windows cannot tell
-// that, because the load can end at any moment of the last window. The time is not known for users, or if arrivals are
-// not accounted for.
+// that, because the load can end at any moment of the last window. The time is not known in a closed model (a plan with
+// users), or if some arrivals are not accounted for.
 func stoppedAfter(result *protocol.JobResult, plans map[place]load.Plan) delays {
 	all := delays{}
 	if result.State == protocol.JobCompleted {
@@ -137,8 +137,8 @@ func (r *Recorder) since(k int64) time.Duration {
 // lateWorker returns for how long arrivals of a workflow were still sent after the end of its plan, because one of its
 // workers has started later than the others. That is 0 within startTolerance. A slow target delays no arrival.
 func (r *Recorder) lateWorker(workflow string) time.Duration {
-	// The first step of an iteration is the step that sends most, and stops first. A step that users take only once
-	// sends less.
+	// Find the first step of the iterations: it sends the most requests and, among equals, stops first. A step that
+	// users take only once sends fewer.
 	last, most := r.sending[workflow], uint64(1)
 	for at, a := range r.steps {
 		if at.workflow == workflow && (a.sent > most || a.sent == most && a.last < last) {
@@ -172,8 +172,8 @@ func (r *Recorder) BeginsLate(totals *measured.Totals) bool {
 	return totals != nil && totals.Entries > 0 && r.table != nil && totals.Begin < r.table.first
 }
 
-// noteMissing takes from the gate's totals when workflows have run. They include the entries that came too late for
-// their windows.
+// noteMissing reads from the gate's totals when each workflow has run. Unlike the windows, the totals include the
+// entries that came too late for their windows.
 func (r *Recorder) noteMissing(result *protocol.JobResult) {
 	totals := result.Measured
 	if totals == nil {

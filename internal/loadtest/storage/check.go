@@ -38,7 +38,7 @@ const (
 
 var native = binary.NativeEndian
 
-// meta is the root of a transaction.
+// meta is the content of a meta page, which the comments here call the root of a transaction.
 type meta struct {
 	pageSize                        int
 	root, freelist, pages, sequence uint64
@@ -138,7 +138,7 @@ func parseMeta(text []byte) (m meta, ok bool) {
 	return m, ok
 }
 
-// take reads a page, and marks it as used.
+// take reads a page, and marks it and its overflow pages as used.
 func (c *checker) take(id uint64) (p page, err error) {
 	if id < 2 || id >= c.meta.pages {
 		return p, fmt.Errorf("there is no page %d", id)

@@ -38,6 +38,7 @@ func varied(t *testing.T, random *rand.Rand) string {
 	return folder
 }
 
+// "The check" is checkStructure, which examines the pages of a ledger file before bbolt opens it.
 func TestTheCheckAndBboltBothAcceptIntactFiles(t *testing.T) {
 	for seed := range uint64(3) {
 		folder := varied(t, rand.New(rand.NewPCG(seed, 0)))
@@ -70,7 +71,7 @@ func TestAChangedByteInEachPageIsDetected(t *testing.T) {
 	require.ErrorContains(t, Compact(folder), "is damaged")
 }
 
-// Whatever a byte is replaced by, the file is refused, or the library can read it.
+// After a random change of one byte, either the file is refused or bbolt can read it.
 func TestDamageIsFoundOrHarmless(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	folder := varied(t, random)

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/interrupt"
 )
 
-// interruptedFolder is the variable that names the folder of the program that is interrupted.
+// interruptedFolder is the environment variable that gives the ledger's folder to the child process. The test checks
+// each state in which a kill of that process could leave the folder.
 const interruptedFolder = "WINDTUNNEL_TEST_LEDGER"
 
 // change sets two records, which belong together, to a value.

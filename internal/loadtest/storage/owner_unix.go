@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// copyOwner gives the new file to the same user and group as the file from.
+// copyOwner gives the new file at to the same user and group as the file at from.
 func copyOwner(from, to string) error {
 	info, err := os.Stat(from)
 	if err != nil {

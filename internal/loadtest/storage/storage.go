@@ -33,7 +33,8 @@ const FileName = "ledger.db"
 // be ending.
 const lockWithin = 2 * time.Second
 
-// The buckets of the file, and the key of the token in the first bucket.
+// The buckets of the file, and the key of the fencing token in metaBucket. Claim raises the token, and Commit refuses
+// any other token.
 const (
 	metaBucket    = "meta"
 	recordsBucket = "records"
@@ -139,7 +140,7 @@ func (f *File) Read(_ context.Context, each func(key string, value []byte) error
 	return f.db.View(func(tx *bbolt.Tx) error {
 		records := tx.Bucket([]byte(recordsBucket))
 		if records == nil {
-			return nil // see openToRead
+			return nil // the file has no buckets yet, and openToRead does not create them
 		}
 		return records.ForEach(func(key, value []byte) error { return each(string(key), value) })
 	})

@@ -45,8 +45,8 @@ func openToRead(path string, within time.Duration) (f *File, err error) {
 	return f, nil
 }
 
-// checkExisting refuses a damaged file, which the library cannot open without harm. It returns true if Open creates the
-// file.
+// checkExisting refuses a damaged file, because bbolt may crash on it or damage it further. It returns true if the file
+// is missing or empty, so that Open will create it.
 func checkExisting(path string, within time.Duration) (created bool, err error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// handler responds to every request.
+// handler responds to every request to the built-in test server.
 type handler struct {
-	requests *recorder
-	queue    queue
+	requests *recorder    // counts requests and responses, and chooses each status
+	queue    queue        // decides when each response is due
 	json     string       // the body of successful responses; if empty, the text of the status
-	shop     http.Handler // if not nil, writes the responses instead
+	shop     http.Handler // if not nil, this demo shop writes the responses instead
 }
 
 // ServeHTTP implements http.Handler.

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 )
 
-// Report is the content of the report's file.
+// Report counts the requests that the built-in target server has received and responded to. It is written to a file as
+// JSON.
 type Report struct {
 	Addr     string            `json:"addr"`
 	Received uint64            `json:"received"`

@@ -21,12 +21,12 @@ const (
 	maxUserName = 100     // bytes
 	maxShopBody = 1 << 20 // bytes of a request that are used
 	slowAnswer  = 300 * time.Millisecond
-	flakyEvery  = 10
+	flakyEvery  = 10 // /flaky fails one in this many requests
 )
 
 // shop is a small service to learn load tests with. docs/load/recipes.md lists its routes.
 type shop struct {
-	orders, flaky atomic.Uint64
+	orders, flaky atomic.Uint64 // the number of orders, and of requests to /flaky
 
 	mu    sync.Mutex
 	carts map[string]int // the number of items, by user

@@ -16,7 +16,7 @@ func TestShopSellsToUsersWhoAreLoggedIn(t *testing.T) {
 	steps := []struct {
 		request, header, body string
 		status                int
-		answer                string
+		answer                string // a part of the response's body
 	}{
 		{"POST /login", "", `{"user": "ann"}`, 200, tokenOf("ann")},
 		{"POST /login", "Content-Type: application/x-www-form-urlencoded", "user=ben", 200, tokenOf("ben")},

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Config configures the target.
+// Config configures the target, a small HTTP server for load tests that reports what it has received.
 type Config struct {
 	Addr    string        // "host:port" to listen on; port 0 for any free port
 	Latency time.Duration // from the request to its response: 0 to 1 m
@@ -75,7 +75,7 @@ func Run(ctx context.Context, config Config) (Report, error) {
 		listener.Close()
 		return Report{}, err
 	}
-	var opened unused
+	var opened unused // the connections that have had no request yet
 	answers := &handler{
 		requests: requests, json: config.JSON,
 		queue: queue{takes: config.Latency, free: make([]time.Time, config.Parallel)},

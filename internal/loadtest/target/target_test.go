@@ -21,7 +21,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// start runs a target and returns its URL and a function that stops it and reads its report.
+// start runs a target, the built-in HTTP server for load tests. It returns the server's URL, and a function that stops
+// the server and reads its report of the requests.
 func start(t *testing.T, config Config) (url string, stop func() Report) {
 	if config.Addr == "" {
 		config.Addr = "127.0.0.1:0"

@@ -8,14 +8,14 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// Known is what was measured of the part of a job that a Condition is about.
+// Known is what was measured in the part of a job that a Condition is about, such as the whole job or one workflow.
 type Known struct {
 	Counts  stats.Counts
 	Planned float64       // requests; an estimate for users who did not run
 	Started uint64        // requests that were sent, ended or not; only for the rate of a job that runs
 	Times   *stats.Sketch // response times; never nil
 	Span    time.Duration // for how long load was due
-	OnTime  float64       // the planned length of the load as a share of its real length
+	OnTime  float64       // the planned duration of the load divided by its real duration
 }
 
 // Gap is what is not known about a part of a job. Its numbers are upper bounds, and may be infinite. The zero value
@@ -35,10 +35,10 @@ type Gap struct {
 	Touched   float64       // measured response times that the load generator may have lengthened
 	Inflation time.Duration // by how much each of those times may be too long
 	Excused   float64       // measured errors that the load generator may have caused
-	Quick     float64       // measured times that may be of requests that failed at once, which have no response time
+	Quick     float64       // measured times that may belong to requests that failed at once, and so should not count
 
-	Shorter, Longer time.Duration // by how much the span may differ
-	Punctual        bool          // Known.OnTime may be too low
+	Shorter, Longer time.Duration // by how much the real duration may differ from Known.Span
+	Punctual        bool          // the load may have been on time, so Known.OnTime may be too low
 	Untimed         bool          // it is unknown for how long the load was due
 }
 
@@ -209,8 +209,10 @@ func (c *Condition) timeRange(times *stats.Sketch, g Gap) Range {
 	return Range{min(low, high), high}
 }
 
-// withTimeouts returns a value that just crosses the limit, if that lies between a quantile and the upper edge of its
-// bin. Timeouts end just after a round time that is often the limit, too, and the middle of their bin may lie below it.
+// withTimeouts corrects a quantile for requests that timed out. A sketch reports the middle of a bin. Timeouts end just
+// after a round time, which is often the limit as well, so the middle of their bin may lie below a limit that they
+// exceed. If the limit lies between the quantile and the upper edge of its bin, withTimeouts returns a value just above
+// the limit.
 func (c *Condition) withTimeouts(quantile float64, times *stats.Sketch) float64 {
 	edge := min(quantile/(1-stats.RelativeError), float64(times.Max()))
 	if c.allows(quantile) && !c.allows(edge) {
@@ -250,6 +252,8 @@ func (c *Condition) atRank(s *stats.Sketch, rank float64) float64 {
 	}
 }
 
+// lowestMean returns the lowest possible mean of the response times. The unknown times count as 0, and the time that
+// the load generator may have added is subtracted.
 func lowestMean(times *stats.Sketch, g Gap) float64 {
 	n := float64(times.Count())
 	if n == 0 {
@@ -265,6 +269,8 @@ func lowestMean(times *stats.Sketch, g Gap) float64 {
 	return float64(max(float64(times.Mean())-added/n, 0) * (n / (n + g.Times)))
 }
 
+// highestMean returns the highest possible mean of the response times. It leaves out quick of the measured times, as if
+// they were 0, and adds more unknown times of the length slowest.
 func highestMean(times *stats.Sketch, quick, more, slowest float64) float64 {
 	mean, n := float64(times.Mean()), float64(times.Count())
 	if quick > 0 {

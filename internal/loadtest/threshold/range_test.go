@@ -13,18 +13,18 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// hiding is how much of a request is hidden from Condition.Range.
+// hiding says what is not known about a request. Condition.Range must bound a statistic despite these gaps.
 type hiding uint8
 
 const (
 	visible     hiding = iota
 	refused            // only its outcome is known
-	unplaced           // its outcome is known, but not whether it belongs to the part
+	unplaced           // its outcome is known, but not whether the threshold's scope includes it
 	interrupted        // it was sent, and has waited for half of its time
 	lost               // nothing is known, not even whether it was sent
 	stalled            // the load generator has added up to maxStall to its time, and may have failed it
 	quick              // it may have failed at once, although its time is counted among the response times
-	hidings
+	hidings            // the number of kinds
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 	span     = 10 * time.Second
 )
 
-// request is the truth about a planned request, and how it is hidden.
+// request is what really happened to a planned request, and which of these facts are hidden.
 type request struct {
 	exists, failed bool // only an unplaced or a lost request may not exist
 	untimed        bool // it has no response time
@@ -45,7 +45,7 @@ func drawRequest(t *rapid.T) request {
 		hidden: hiding(rapid.IntRange(0, int(hidings)-1).Draw(t, "hidden")), failed: rapid.Bool().Draw(t, "failed"),
 		took: time.Duration(rapid.IntRange(1, 5000).Draw(t, "took")) * time.Millisecond,
 	}
-	if r.hidden == stalled && rapid.Bool().Draw(t, "is touched") { // Other stalled requests are only suspected.
+	if r.hidden == stalled && rapid.Bool().Draw(t, "is touched") { // Other stalled requests were not really delayed.
 		r.stall = time.Duration(rapid.Int64Range(1, int64(maxStall)).Draw(t, "stall"))
 	}
 	if r.hidden == quick {
@@ -63,7 +63,8 @@ func drawCondition(t *rapid.T) *Condition {
 	}
 }
 
-// observe returns what Condition.Range gets to know about some requests.
+// observe returns what Condition.Range gets to know about some requests: the measurements, and what is missing from
+// them.
 func observe(all []request) (k *Known, g Gap) {
 	k = &Known{Times: &stats.Sketch{}, Planned: float64(len(all)), Span: span, OnTime: 1}
 	count := func(to *stats.Counts, failed bool) {
@@ -111,7 +112,8 @@ func observe(all []request) (k *Known, g Gap) {
 	return k, g
 }
 
-// trueFigure computes a figure from the requests themselves. It is NaN if no request has a response time.
+// trueFigure computes the statistic of a condition from the requests themselves. It is NaN if no request has a response
+// time.
 func trueFigure(c *Condition, all []request) float64 {
 	var times []float64
 	var n, failed, sum float64

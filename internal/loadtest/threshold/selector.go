@@ -9,8 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// Resolve finds the part that the condition is about among the names of a job. datacenters is empty if only the gate
-// knows their names.
+// Resolve parses the condition's Selector, the text between the braces of p95{step:pay}, and sets c.Of to the workflow,
+// step, datacenter or tag that it names. It is given the names of the job's workflows and datacenters; datacenters is
+// empty if only the gate knows their names.
 func (c *Condition) Resolve(workflows, datacenters []string) error {
 	if c.Selector == "" {
 		return nil
@@ -75,6 +76,7 @@ func splitParts(text string) (parts []string) {
 	}
 }
 
+// commaHint returns advice on quoting for an error message, if a selector was split at a comma.
 func commaHint(parts []string) string {
 	if len(parts) == 1 {
 		return ""
@@ -86,7 +88,7 @@ func commaHint(parts []string) string {
 type WorkflowTags struct {
 	Workflow string
 	Tags     map[string]string
-	Steps    map[string]map[string]string
+	Steps    map[string]map[string]string // the tags of each step, by its name
 }
 
 // Tagged selects the steps of one workflow that have a condition's tag: Steps, or with AllBut all steps except Steps.

@@ -12,17 +12,17 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// Set is the thresholds of a job. A run fails if its figures exceed them. The float64 fields are maximum shares of the
-// planned requests, 0 to 1.
+// Set is the thresholds of a job. A run fails if its measurements exceed them. The float64 fields are maximum fractions
+// of the planned requests, 0 to 1.
 type Set struct {
-	Unwindowed  float64       // in no window
+	Unwindowed  float64       // counted in the totals, but reported too late for any window
 	WorkerLost  float64       // not sent, because their worker was lost, stopped itself or never started
 	NoResources float64       // not sent, because the worker had no sockets, ports or memory left
 	NotStarted  float64       // not sent, because too many requests were waiting for a response
 	Failed      float64       // failed, or without a response
 	SendLagP99  time.Duration // between the planned and the actual send
 
-	Stated     map[string]bool // names of the above that the job file has; the others have their defaults
+	Stated     map[string]bool // which of the limits above the job file sets; the rest have their defaults
 	Conditions []Condition
 	WarmUp     time.Duration // the time from the first request that Conditions ignore
 }
@@ -33,8 +33,8 @@ type Condition struct {
 	Bound string // as it was written: "< 400ms"
 
 	Figure   Figure
-	Quantile float64 // of the response times, 0 to 1; for the figure Quantile
-	Of       Part
+	Quantile float64  // of the response times, 0 to 1; for the figure Quantile
+	Of       Part     // the requests that the figure is about
 	Tagged   []Tagged // the steps that have the tag Of.Tag; see FindTagged
 	Operator string   // <, <=, > or >=
 	Limit    float64  // nanoseconds, a fraction from 0 to 1, requests, or requests per second
@@ -50,7 +50,7 @@ type Condition struct {
 	Default  bool   // the job does not state it; see Set.WithDefault
 }
 
-// Figure is what a Condition compares with its limit.
+// Figure is the metric that a Condition compares with its limit.
 type Figure uint8
 
 // The figures. Response times include the wait to be sent.

@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// tab is a tab whose methods fail the test.
+// tab is a browser tab whose methods fail the test on an error.
 type tab struct {
 	*browser.Tab
 	t *testing.T
@@ -50,6 +50,7 @@ func (b tab) awaitUpdate() {
 	b.await("isUpdated")
 }
 
+// record saves a screenshot if the test runs with -record.
 func (b tab) record(name string) {
 	if need.Record() != "" {
 		require.NoError(b.t, b.Picture(filepath.Join(need.Record(), name+".png")))
@@ -137,6 +138,7 @@ func TestLivePagesInABrowser(t *testing.T) {
 	})
 }
 
+// canRead checks that updates of the page keep the user's open details, scroll position, focus and selection.
 func canRead(t *testing.T, page tab, served <-chan struct{}) {
 	page.awaitUpdate()
 	require.NoError(t, page.Click("summary", func() { <-served }))
@@ -160,6 +162,8 @@ func canRead(t *testing.T, page tab, served <-chan struct{}) {
 	page.await(fmt.Sprintf(`figure.isConnected && figure.innerText !== %q && held.hidden`, selected))
 }
 
+// warnsOfOutages checks that the page warns while its server does not respond or fails, and not afterwards. set
+// replaces the server's handler.
 func warnsOfOutages(t *testing.T, page tab, set func(http.HandlerFunc), healthy *Page) {
 	const warning = `document.getElementById("connection")`
 	page.awaitText("Pause")

@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// Control changes the load of a page's job, and returns what has changed, in lines. action is "rate", "pause" or
-// "resume"; an empty workflow means all.
+// Control changes the load of the job that a Page shows, and returns lines of text that describe the change. action is
+// "rate", "pause" or "resume"; an empty workflow means all workflows.
 type Control func(ctx context.Context, workflow, action, rate string) ([]string, error)
 
-// keyHeader has the key of the page, which a browser takes from the fragment of its URL.
+// keyHeader is the HTTP header with the page's secret key, which a browser takes from the fragment of the page's URL.
 const keyHeader = "Windtunnel-Key"
 
 // Allow gives the page buttons that call control. If key is not empty, only a browser that has the key gets the

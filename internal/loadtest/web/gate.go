@@ -23,7 +23,7 @@ import (
 type GatePages struct {
 	gate    *gate.Gate
 	connect Connect
-	life    context.Context
+	life    context.Context // ends when Stop calls end
 	end     context.CancelFunc
 
 	mu        sync.Mutex
@@ -121,7 +121,8 @@ func (p *GatePages) list(viewer string) report.List {
 	return list
 }
 
-// headlinesOf returns the headlines of some jobs, or nil if they cannot be read.
+// headlinesOf returns the headline of each job, which is its verdict and main figures. It returns nil if the headlines
+// cannot be read.
 func (p *GatePages) headlinesOf(jobs []string) []*results.Headline {
 	p.mu.Lock()
 	if p.headlines == nil && len(jobs) > 0 {

@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/observe"
 )
 
-// jobPage is the page of a job, which may outlast the job at its gate. The job is followed while somebody looks at the
-// page, as by `windtunnel follow`.
+// jobPage is the web page of a job. It may exist for longer than the gate remembers the job. While somebody looks at
+// the page, a client follows the job, as `windtunnel follow` does.
 type jobPage struct {
 	*Page
 	owner, team string

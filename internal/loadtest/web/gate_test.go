@@ -20,7 +20,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// startGate starts a gate, and returns its pages and their server, whose viewer is the parameter "as".
+// startGate starts a gate, and returns its web pages and their handler. The query parameter "as" names the user who
+// views a page.
 func startGate(t *testing.T, config gate.Config) (*GatePages, http.Handler) {
 	host := cluster.Host{Log: slog.New(slog.DiscardHandler)}
 	config.Listen = "127.0.0.1:0"

@@ -21,8 +21,8 @@ const (
 	updateInterval = time.Second
 )
 
-// Page is a page that changes. It implements http.Handler: /update below it has its next content, and /change takes
-// what its buttons send.
+// Page is a live HTML page of a job or of a list of jobs. It implements http.Handler: the path /update below the page
+// serves its next content, and /change takes what its buttons send.
 type Page struct {
 	ofGate bool          // this is the page of a job, below a gate's list
 	ended  chan struct{} // closed by End
@@ -31,11 +31,11 @@ type Page struct {
 
 	mu      sync.Mutex // guards the fields below; it is held while the source writes an update
 	source  Source
-	final   bool // the source does not change any more
-	updated time.Time
-	body    []byte
-	control Control // nil if the page has no buttons
-	key     string
+	final   bool      // the source does not change any more
+	updated time.Time // when body was rendered
+	body    []byte    // the cached content of the latest update
+	control Control   // nil if the page has no buttons
+	key     string    // the secret that a browser needs for the buttons; empty if none
 }
 
 // Source writes a page as it is now: the whole of it, or its content only.

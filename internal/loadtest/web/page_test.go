@@ -26,7 +26,7 @@ func TestBrowsersShareEachUpdateAndTheLastIsMarkedFinal(t *testing.T) {
 			return &results.Document{State: "RUNNING", Live: &results.Live{}}
 		}))
 		time.Sleep(time.Hour)
-		require.Equal(t, time.Hour, page.unseen())
+		require.Equal(t, time.Hour, page.unseen()) // for how long nobody has looked at the page
 		go get(page, updatePath)
 		update := get(page, updatePath)
 		synctest.Wait()

@@ -17,7 +17,7 @@ type Server struct {
 	address string
 	local   bool // it listens on a loopback address
 	server  *http.Server
-	end     context.CancelFunc // ends the pages that are open
+	end     context.CancelFunc // ends the requests of the pages that browsers have open
 }
 
 // Address returns HOST:PORT for what a user typed. A port alone means that port of 127.0.0.1.

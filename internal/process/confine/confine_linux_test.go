@@ -19,6 +19,7 @@ import (
 )
 
 func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
+	// CONFINED_BESIDE is set in the confined child process. It names a file outside the child's folder.
 	if file := os.Getenv("CONFINED_BESIDE"); file != "" {
 		tryChanges(t, file)
 		return
@@ -27,6 +28,8 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 	need.Compiler(t)
 	launcher, err := Build(t.Context(), t.TempDir())
 	require.NoError(t, err)
+	// The three rounds have Landlock alone; Landlock and a firewall that supervises system calls; and both with
+	// firewall.Repeats, under which the firewall does not report what Landlock refuses.
 	for i, isSupervised := range []bool{false, firewall.Check() == nil, firewall.Check() == nil} {
 		repeats := i == 2
 		file, own := filepath.Join(t.TempDir(), "kept"), t.TempDir()
@@ -62,6 +65,8 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 	}
 }
 
+// tryChanges runs in the confined process. It may change its own temporary folder, but must fail to change file, to
+// start programs, or to signal other processes.
 func tryChanges(t *testing.T, file string) {
 	made := filepath.Join(os.TempDir(), "made")
 	require.NoError(t, os.WriteFile(made, nil, 0o600))

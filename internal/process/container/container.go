@@ -19,8 +19,8 @@ const (
 	sourceFolder, cacheFolder = "/src", "/cache"
 )
 
-// Command returns a line for the shell that builds the image, and repeats this process's command in it. On Windows,
-// the line is for PowerShell.
+// Command returns a shell command line that builds windtunnel's Docker image, and repeats this process's command in a
+// container. On Windows, the line is for PowerShell.
 func Command() string {
 	c := call{goos: runtime.GOOS, folder: ".", mounts: []mount{{".", sourceFolder}}, args: slices.Clone(os.Args[1:])}
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -33,10 +33,10 @@ func Command() string {
 	return c.command()
 }
 
-// A call is a command of windtunnel, with the place where it was typed.
+// A call is an invocation of windtunnel, with the system and the folder in which it was typed.
 type call struct {
 	goos    string
-	version string // of windtunnel's module, if the binary knows it
+	version string // the version of windtunnel's module, if the binary knows it
 	folder  string // the working folder
 	mounts  []mount
 	args    []string // without the name of the program

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// A shell function stands for docker, and prints its arguments.
+// A call describes an invocation of windtunnel, and its method command returns the docker command line that repeats the
+// invocation in a container. Here a shell function stands in for docker, and prints its arguments.
 func TestAShellPassesTheArgumentsUnchanged(t *testing.T) {
 	need.Unix(t)
 	need.Program(t, "sh")

@@ -83,8 +83,8 @@ func readNearest(folder, name string) (in string, text []byte) {
 	return folder, text
 }
 
-// projectRoot returns the root of the repository that has a folder, or else of its outermost module, or else the
-// folder. Tests need more than their own folder: go.mod, the programs that they start, and the history.
+// projectRoot returns the root of the Git repository that contains folder, or else the root of its outermost module, or
+// else folder. Tests need more than their own folder: go.mod, the programs that they start, and the Git history.
 func projectRoot(folder string) string {
 	root := folder
 	for ; folder != filepath.Dir(folder); folder = filepath.Dir(folder) {

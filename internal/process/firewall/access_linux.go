@@ -20,8 +20,8 @@ var mayTraceAll = sync.OnceValue(func() bool {
 	return sets[0]&(1<<sysPtrace) != 0
 })
 
-// inspect returns the result of read, which looks at the caller through /proc. If root may not do that, as in a
-// container, it tries again as the caller's user.
+// inspect returns the result of read, which reads /proc for the process that has made the system call c. If root may
+// not do that, as in a container, it tries again as the user of that process.
 func inspect[T any](c call, read func() (T, error)) (T, error) {
 	result, err := read()
 	if errno, _ := errors.AsType[syscall.Errno](err); errno.Is(fs.ErrPermission) && os.Geteuid() == 0 {
@@ -61,8 +61,8 @@ type dumpableFlag struct {
 	image string // /proc/PID/auxv, which a fork inherits and exec replaces, too
 }
 
-// emulateDumpable replies to PR_SET_DUMPABLE and PR_GET_DUMPABLE. The process stays dumpable, so that its calls can be
-// read, but PR_GET_DUMPABLE returns what it has set.
+// emulateDumpable replies to PR_SET_DUMPABLE and PR_GET_DUMPABLE. The process stays dumpable, so that the firewall can
+// read the arguments of its system calls, but PR_GET_DUMPABLE returns what the process has set.
 func (f *Firewall) emulateDumpable(c call) reply {
 	image, err := c.readFile("auxv")
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// proc returns the path of a file in /proc that describes the calling thread.
+// proc returns the path of a file in /proc that describes the caller: the thread that made the suspended system call c.
 func (c call) proc(name string) string { return fmt.Sprintf("/proc/%d/%s", c.pid, name) }
 
 func (c call) descriptor() string { return strconv.Itoa(int(int32(c.args[0]))) }
@@ -46,7 +46,7 @@ func (c call) isNonblocking() bool {
 	return err == nil && flags&syscall.O_NONBLOCK != 0
 }
 
-// isInProcess reports whether the caller is a thread of a process.
+// isInProcess reports whether the caller is a thread of the process pid.
 func (c call) isInProcess(pid int32) bool {
 	_, err := os.Stat(fmt.Sprintf("/proc/%d/task/%d", pid, c.pid))
 	return err == nil

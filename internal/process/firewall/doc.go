@@ -4,9 +4,9 @@
 // asks this process, which lets the call continue or fails it; see seccomp_unotify(2). That needs neither privileges
 // nor namespaces, and unlike a network namespace it also covers Unix sockets with a path.
 //
-// With a [writes.Monitor], it judges each system call that changes a file in the same way. A file that the command may
-// not change is called closed. For a command of package confine, it allows changes of metadata below its TMPDIR, and
-// names what is refused.
+// With a [writes.Monitor], the firewall judges each system call that changes a file in the same way. A file that the
+// command may not change is called closed. For a command that package confine has restricted, the firewall allows
+// changes of file metadata below the command's TMPDIR, and reports the calls that are refused.
 //
 // It prevents accidents, and is no defence against a hostile program: another thread can change an address or a path
 // after it was checked, and 32-bit programs are not filtered.

@@ -15,12 +15,12 @@ import (
 // A fileCall is a system call that changes files. The int fields here and in operand are positions of arguments,
 // counted from 1, or 0 if the call has no such argument.
 type fileCall struct {
-	what      string
+	what      string // the operation, as messages name it
 	operands  []operand
 	openFlags int // If it is set, only a call with one of writeFlags changes the file.
 }
 
-// An operand is the arguments that name one file.
+// An operand is the group of arguments that together name one file.
 type operand struct {
 	use              use
 	descriptor, path int // If both are set, the descriptor refers to a folder.
@@ -32,9 +32,9 @@ type use int
 
 const (
 	opens      use = iota // opens it for writing, and may create it
-	truncates             // follows a link
-	alters                // changes its metadata, and follows a link
-	altersLink            // the same, but does not follow
+	truncates             // truncates it, and follows a symbolic link
+	alters                // changes its metadata, and follows a symbolic link
+	altersLink            // changes its metadata, and does not follow a symbolic link
 	creates               // fails if the file exists
 	removes               // fails unless the file exists
 	renames               // gives it another name
@@ -112,10 +112,10 @@ var fileCalls = func() map[uint32]fileCall {
 
 // A target is a file that a call is about to change.
 type target struct {
-	place
+	place  // where the file is; it need not exist
 	use    use
 	exists bool
-	flags  uint64 // of open
+	flags  uint64 // the flags of an open call
 }
 
 // errUnreadable is the error for a caller whose memory or descriptors this process may not read.

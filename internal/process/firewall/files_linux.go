@@ -12,8 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// supervise returns which system calls to suspend for a command with the environment env. If env has Confined and a
-// TMPDIR, it replaces Confined by supervised.
+// supervise returns which system calls to suspend for a command with the environment env. The entry Confined marks a
+// command that package confine launches in a sandbox. If env has that entry and a TMPDIR, supervise replaces the entry
+// by supervised, which tells the launcher to leave the checks of paths to the Firewall.
 func (f *Firewall) supervise(env []string) (s scope) {
 	if !f.Outside {
 		s = socketCalls
@@ -24,7 +25,7 @@ func (f *Firewall) supervise(env []string) (s scope) {
 	}
 	for _, variable := range slices.Backward(env) {
 		if folder, ok := strings.CutPrefix(variable, "TMPDIR="); ok {
-			// If this fails, no change there is allowed.
+			// If this fails, the command may change nothing in the folder.
 			folder, _ = filepath.Abs(folder)
 			f.temporary, _ = filepath.EvalSymlinks(folder)
 			break
@@ -45,13 +46,14 @@ func (f *Firewall) supervise(env []string) (s scope) {
 	return s | signalCalls | metadataCalls | contentCalls
 }
 
-// checkCall returns the error with which one of the fileCalls fails, or 0 if it may proceed.
+// checkCall returns the error with which a suspended system call that changes files fails, or 0 if it may proceed.
 func (f *Firewall) checkCall(c call, change fileCall) syscall.Errno {
 	targets, err := c.targets(change)
 	return f.checkTargets(c, change.what, targets, err)
 }
 
-// checkTargets decides on a change of some files, and records it. err is why the files are not known.
+// checkTargets decides whether a call may change its targets (the files that it names), and records the change or the
+// refusal. what describes the change. If err is not nil, it says why the files are not known.
 func (f *Firewall) checkTargets(c call, what string, targets []target, err error) syscall.Errno {
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno
@@ -84,8 +86,8 @@ func (f *Firewall) checkTargets(c call, what string, targets []target, err error
 	return f.refuse(c, what, file)
 }
 
-// recordChanges records those targets of a call that are in the run's private copy of the source tree. Only the command
-// may change them.
+// recordChanges records the targets of a call that are in the run's private copy of the source tree. Only the current
+// command may change them, and not a process that is left over from an earlier command.
 func (f *Firewall) recordChanges(c call, targets []target) syscall.Errno {
 	for _, t := range targets {
 		if f.zoneOf(t) != shm.ZoneCopy || t.use == creates && t.exists {
@@ -105,6 +107,7 @@ func (f *Firewall) declinesLinkTo(file string) bool {
 		!slices.ContainsFunc(f.monitor.Copyable, func(folder string) bool { return shm.IsBelow(file, folder) })
 }
 
+// zoneOf returns the zone of a file, which decides whether the command may change it.
 func (f *Firewall) zoneOf(t target) shm.Zone {
 	switch {
 	case t.path == "", shm.IsBelow(t.path, f.temporary):
@@ -142,8 +145,8 @@ func (c call) opensStream(t target) bool {
 	return err == nil && info.Mode()&(fs.ModeCharDevice|fs.ModeNamedPipe|fs.ModeSocket) != 0
 }
 
-// failure returns the error that the call would also get without the firewall, or 0. Such a call changes nothing, and
-// tests make it on purpose, so it does not count as a refusal.
+// failure returns the error that the call would also get without the firewall, or 0. A call that fails anyway changes
+// nothing, and tests make it on purpose, so it does not count as a refusal.
 func (c call) failure(t target) syscall.Errno {
 	const exclusive, writable = syscall.O_CREAT | syscall.O_EXCL, 2
 	needsFile := t.use != creates && t.use != replaces && (t.use != opens || t.flags&syscall.O_CREAT == 0)

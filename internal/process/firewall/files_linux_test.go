@@ -25,6 +25,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
+// opening returns a step that opens a file with the given flags, and writes to it.
 func opening(flags int) func(a, _ string) error {
 	return func(a, _ string) error {
 		return withOpen(a, flags, func(fd int) error {
@@ -42,7 +43,8 @@ func withOpen(name string, flags int, use func(fd int) error) error {
 	return errors.Join(use(fd), syscall.Close(fd))
 }
 
-// changes has a way to change files for each form of a path that the firewall reads.
+// changes has steps that change files, by name. Together they cover each way in which a system call can name a path. a
+// and b are the paths that a step works on.
 var changes = map[string]func(a, b string) error{
 	"write":     opening(syscall.O_WRONLY),
 	"create":    opening(syscall.O_WRONLY | syscall.O_CREAT),
@@ -83,6 +85,7 @@ var changes = map[string]func(a, b string) error{
 	},
 }
 
+// oldCall makes a system call with two paths directly, by its number.
 func oldCall(number uintptr, a, b string) error {
 	first, _ := syscall.BytePtrFromString(a)
 	second, _ := syscall.BytePtrFromString(b)
@@ -112,7 +115,7 @@ var preparations = map[string]func(a, b string) error{
 	"interrupted": mkdirInterrupted,
 }
 
-// changeFiles makes steps such as "rename,a,b", and prints the result of each.
+// changeFiles performs steps such as "rename,a,b", and prints the result of each.
 func changeFiles(steps []string) {
 	for _, step := range steps {
 		words := strings.Split(step, ",")
@@ -154,7 +157,8 @@ func statesOf(t *testing.T, top string) map[string]string {
 }
 
 // newMonitor returns a monitor with a zone for each folder of newFiles. A zone says whether the command may change the
-// files below a folder. A closed file is one that it may not change.
+// files below a folder. It may change copy (the run's copy of the repository) and shared, but not shared/user, which is
+// closed.
 func newMonitor(top string) *writes.Monitor {
 	monitor := &writes.Monitor{}
 	for folder, zone := range map[string]shm.Zone{
@@ -203,7 +207,7 @@ func drawSteps(random *rand.Rand, folders ...string) (steps []string) {
 }
 
 // The same steps run without the firewall in a twin folder, so the kernel serves as the oracle.
-func TestChangesOfFilesAreRefusedOrAsWithoutTheFirewall(t *testing.T) {
+func TestFileChangesAreRefusedOrWorkAsWithoutTheFirewall(t *testing.T) {
 	refusals := 0
 	for seed := range uint64(80) {
 		steps := drawSteps(rand.New(rand.NewPCG(seed, 0)), "", "", "../shared/", "../shared/user/")
@@ -248,7 +252,7 @@ func TestAHardLinkToAProtectedFileFailsWithEXDEV(t *testing.T) {
 	require.NoFileExists(t, top+"/copy/new")
 }
 
-// withoutInterrupts clears what the signals of Go's scheduler may have set.
+// withoutInterrupts clears WasInterrupted, which the preemption signals of Go's scheduler may have set.
 func withoutInterrupts(r writes.Record) writes.Record {
 	r.WasInterrupted = false
 	return r

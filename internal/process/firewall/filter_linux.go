@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// A scope is the set of calls that a filter suspends.
+// A scope is the set of system calls that a seccomp filter suspends, so that the firewall can inspect them.
 type scope int
 
 const (
@@ -25,9 +25,10 @@ func filterProgram(s scope) []syscall.SockFilter {
 		load, finish = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, syscall.BPF_RET | syscall.BPF_K
 		ifEqual      = syscall.BPF_JMP | syscall.BPF_JEQ | syscall.BPF_K
 		ifSet        = syscall.BPF_JMP | syscall.BPF_JSET | syscall.BPF_K
-		archAt       = 4
+		archAt       = 4 // the offset of arch in struct seccomp_data
 		argumentsAt  = 8 // Argument n, counted from 1, is at offset argumentsAt+8*n of struct seccomp_data.
 
+		// The position of sendto's argument addrlen, and the number of the system call io_uring_setup.
 		sendtoAddressLength, ioUringSetup = 6, 425
 
 		propagation = syscall.MS_PRIVATE | syscall.MS_SLAVE | syscall.MS_SHARED | syscall.MS_UNBINDABLE
@@ -35,6 +36,7 @@ func filterProgram(s scope) []syscall.SockFilter {
 	notify := syscall.SockFilter{Code: finish, K: seccompRetUserNotif}
 	allow := syscall.SockFilter{Code: finish, K: seccompRetAllow}
 	program := []syscall.SockFilter{{Code: load, K: archAt}, {Code: ifEqual, K: abi.arch, Jt: 1}, allow, {Code: load}}
+	// always applies an action to some system calls whatever their arguments, if s includes the scope in.
 	always := func(in scope, action syscall.SockFilter, numbers ...uint32) {
 		for _, number := range numbers {
 			if s&in != 0 {
@@ -51,6 +53,7 @@ func filterProgram(s scope) []syscall.SockFilter {
 			}, jumps, []syscall.SockFilter{notify, allow})
 		}
 	}
+	// withBits suspends a system call if its argument has any of the bits set.
 	withBits := func(in scope, number uint32, argument int, bits uint32) {
 		byArgument(in, number, argument, syscall.SockFilter{Code: ifSet, K: bits, Jf: 1})
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// A Firewall confines one command. The zero value is ready to use.
+// A Firewall confines one command: a seccomp filter keeps the command from reaching real servers, and from changing
+// protected files. The zero value is ready to use.
 type Firewall struct {
 	// Sockets has the Unix sockets that this process serves, by the last element of their path. When the command
 	// connects to that name in any folder, the function receives the other end of the connection. It must not block.
@@ -25,14 +26,14 @@ type Firewall struct {
 	isConfined bool   // The command was prepared by package confine.
 
 	mu       sync.Mutex // guards the fields below
-	started  birth      // just before the command started, or the moment of Disown
-	keeper   int        // the argument of Disown, or 0
+	started  birth      // separates the command's processes from earlier ones; set by Start and Disown
+	keeper   int        // the process that Disown has exempted, or 0
 	monitor  *writes.Monitor
 	inodes   set // The command has used the sockets with these inodes.
 	standIns set // The sockets with these inodes are bound to standInAddress.
 	paths    set // the paths of the Unix sockets that the command has created
 	refused  []string
-	natives  set                    // the threads that are known not to be left over from an earlier command
+	natives  set                    // the threads that are known to belong to this command, not to an earlier one
 	seized   set                    // the threads that restartCalls has seen
 	sources  map[identity]string    // the paths of the sources of bind mounts; nil before the first mount
 	dumpable map[birth]dumpableFlag // what processes have set with PR_SET_DUMPABLE
@@ -112,9 +113,9 @@ func (f *Firewall) Disown(keeper int) {
 // A thread has the seccomp filter, and passes it on to the commands that it starts. A filter cannot be removed, and
 // compiling one takes too long to do for each run of a test, so threads are kept for later commands.
 type thread struct {
-	commands chan *exec.Cmd // nil asks for a call of ping
+	commands chan *exec.Cmd // nil makes the thread call ping instead of starting a command
 	results  chan error
-	scope    scope
+	scope    scope                    // the system calls that the filter suspends
 	firewall atomic.Pointer[Firewall] // decides on the calls of the thread's descendants
 }
 

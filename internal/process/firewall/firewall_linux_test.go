@@ -17,7 +17,8 @@ import (
 )
 
 // TestMain makes the binary a client if its name is "client". Its arguments are steps such as "dial tcp ADDRESS", in
-// which "own" stands for the address of the latest listener. It prints the result of each.
+// which "own" stands for the address of the latest listener. It prints the result of each step. With the name "writer",
+// the binary changes files instead; see changeFiles.
 func TestMain(m *testing.M) {
 	if os.Args[0] == "writer" {
 		changeFiles(os.Args[1:])
@@ -109,7 +110,7 @@ func TestOnlyTheCommandsOwnSocketsAreReached(t *testing.T) {
 	folder := shortFolder(t)
 	for _, c := range []struct{ verb, network, address string }{
 		{"dial", "tcp", "127.0.0.1:0"},
-		{"dial", "tcp", standInAddress.String() + ":0"}, // from another address
+		{"dial", "tcp", standInAddress.String() + ":0"}, // an address that the firewall does not look up in /proc/net
 		{"dial", "udp", "127.0.0.1:0"},
 		{"dial", "unix", folder + "/stream"},
 		{"dial", "unixpacket", folder + "/packet"},
@@ -153,6 +154,8 @@ func TestTheSamePortAtAnotherAddressDoesNotMatter(t *testing.T) {
 	}
 }
 
+// The table imitates /proc/net/tcp, in which the state 0A means listening and 01 means connected. Labels take the place
+// of the inode numbers.
 func TestReceiversOfAnAddress(t *testing.T) {
 	var table string
 	for _, socket := range []struct{ local, state, inode string }{

@@ -63,7 +63,8 @@ var thisProcess = sync.OnceValue(func() process {
 	return p
 })
 
-// status returns the first value in a line of the caller's /proc/PID/status, such as "Uid", or -1.
+// status returns the first value in a line of /proc/PID/status, such as "Uid", or -1. PID is the caller: the thread
+// that has made the suspended system call c.
 func (c call) status(key string) (value int) {
 	text, _ := os.ReadFile(c.proc("status")) // The caller may have been killed.
 	_, rest, _ := strings.Cut(string(text), "\n"+key+":")
@@ -100,7 +101,8 @@ func (c call) isInChild() bool {
 }
 
 // isLeftOver reports whether the caller descends from an earlier command. Commands reuse seccomp filters, so the calls
-// of such a process reach the firewall of the current command.
+// of such a process reach the firewall of the current command. f.natives caches the threads that are not left over, and
+// the descendants of the process f.keeper never are; see Disown.
 func (f *Firewall) isLeftOver(c call) bool {
 	thread := strconv.Itoa(int(c.pid))
 	if f.natives[thread] {

@@ -10,20 +10,24 @@ import (
 	"unsafe"
 )
 
+// The numbers of the system calls open_tree, move_mount and open_tree_attr.
 const openTree, moveMount, openTreeAttr = 428, 429, 467
 
-// mountSources has the calls that can make a file appear at a second path, and the arguments that name the file.
+// mountSources has the system calls that can make a file appear at a second path, and the positions (from 1) of the
+// arguments that name the file: its folder descriptor, its path and its flags.
 var mountSources = map[uint32]operand{
 	syscall.SYS_MOUNT: {use: alters, path: 1},
 	openTree:          {alters, 1, 2, 3},
 	openTreeAttr:      {alters, 1, 2, 3},
-	moveMount:         {alters, 1, 2, 0}, // An empty path fails here, and stands for the result of open_tree.
+	// An empty path refers to the result of open_tree, which was recorded by that call.
+	moveMount: {alters, 1, 2, 0},
 }
 
 // An identity is the same for all paths of a file.
 type identity struct{ device, inode uint64 }
 
-// identify returns the identity of a file, and whether the route ends at the root of a mount.
+// identify returns the identity of a file, and whether the file is the root of a mount. route is the path by which this
+// process reaches the file; see place.
 func (c call) identify(route string) (_ identity, isMountRoot bool, _ error) {
 	const noFollow, wantsInode, mountRoot = 0x100, 0x100, 0x2000
 	const attributesAt, inodeAt, deviceAt = 1, 4, 17
@@ -72,7 +76,7 @@ func (f *Firewall) recordMount(c call, source operand) syscall.Errno {
 	}
 	t.path = f.origin(c, t)
 	f.sources[id] = t.path
-	if !f.zoneOf(t).IsOpen() {
+	if !f.zoneOf(t).IsOpen() { // The source is write-protected.
 		closedSources.Lock()
 		defer closedSources.Unlock()
 		closedSources.paths[id] = t.path

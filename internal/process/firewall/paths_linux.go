@@ -10,16 +10,18 @@ import (
 	"syscall"
 )
 
-// A place is a file that a caller has named. It need not exist.
+// A place is a file that a caller has named. It need not exist. The caller is the process whose system call (type call)
+// is suspended while the firewall examines it.
 type place struct {
 	// path is absolute, and without the symbolic links that the call follows. It is empty if the file has no name.
 	path string
 	// route is the path by which this process reaches the file. It begins at one of the caller's links in /proc if path
-	// is too long, or might miss a mount of the caller. Otherwise it equals path, which is faster to follow.
+	// is too long, or if the caller may have mounts that this process does not see. Otherwise it equals path, which is
+	// faster to follow.
 	route string
 }
 
-// unnamed stands in a path for a folder that is too deep for the kernel to tell its name.
+// unnamed is the element of a path that stands for a folder that is too deep for the kernel to report its name.
 const unnamed = "/\x00"
 
 func isTooLong(path string) bool {
@@ -77,7 +79,7 @@ func (c call) folder(link string) (place, error) {
 // climb returns the path of a very deep folder: the path of an ancestor, followed by the constant unnamed for each
 // further level.
 func (c call) climb(link string) (string, error) {
-	const onlyPath = 0o10000000
+	const onlyPath = 0o10000000 // O_PATH
 	const flags = onlyPath | syscall.O_DIRECTORY | syscall.O_CLOEXEC
 	folder, err := inspect(c, func() (int, error) { return syscall.Open(link, flags, 0) })
 	for levels := 0; err == nil; levels++ {
@@ -103,7 +105,8 @@ func (c call) openFile(link string) (place, error) {
 	case !c.hasMounts:
 		return c.direct(p), nil
 	}
-	root, err := c.folder(c.proc("root")) // A file has no "..", so its route must begin above it.
+	// The route to a file cannot begin at the file's own link, because a file has no "..".
+	root, err := c.folder(c.proc("root"))
 	p.route = root.route + strings.TrimPrefix(p.path, strings.TrimSuffix(root.path, "/"))
 	return p, err
 }

@@ -35,6 +35,8 @@ func withoutTracing(t *testing.T) bool {
 	return false
 }
 
+// The tests of this file check how the firewall treats file writes by other processes. In the folders of newFiles, a
+// command may write below copy, and its writes below shared/user are refused.
 func TestAChildOfAnotherUserIsJudgedLikeAnyOther(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can start such a child")
@@ -81,6 +83,8 @@ func newPipe(t *testing.T) (reader, writer *os.File) {
 	return reader, writer
 }
 
+// A child that is left over from an earlier command tries to write while a later command runs. Its writes are refused,
+// and do not appear in the record of the later command.
 func TestALeftoverChildIsRefusedWithoutAReport(t *testing.T) {
 	top := newFiles(t)
 	before := statesOf(t, top)
@@ -99,6 +103,7 @@ func TestALeftoverChildIsRefusedWithoutAReport(t *testing.T) {
 	require.Equal(t, before, statesOf(t, top))
 }
 
+// After Firewall.Disown, an orphaned child counts as left over from an earlier command, so its write is not recorded.
 func TestADisownedChildIsNotReportedAndItsCommandContinues(t *testing.T) {
 	if err := Check(); err != nil {
 		t.Skip(err)
@@ -124,9 +129,9 @@ func TestADisownedChildIsNotReportedAndItsCommandContinues(t *testing.T) {
 	require.Equal(t, writes.Record{Changed: []string{top + "/copy/f"}}, withoutInterrupts(monitor.Record()))
 }
 
-// mkdirInterrupted makes a folder, and gets a signal without SA_RESTART while that call waits for the firewall. It
-// keeps the firewall busy by a write to closed, a write-protected file: the test then writes to descriptor 3, and waits
-// for descriptor 4.
+// mkdirInterrupted makes a folder, and gets a signal without SA_RESTART while that call waits for the firewall. To keep
+// the firewall busy, it first tries to remove closed, a write-protected file. While the firewall refuses that call, the
+// test writes to descriptor 3, and waits until this process writes to descriptor 4.
 func mkdirInterrupted(folder, closed string) error {
 	const flagsAt, restart, maskSize = 1, 0x10000000, 8
 	runtime.LockOSThread()

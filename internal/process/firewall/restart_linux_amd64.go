@@ -9,15 +9,16 @@ import (
 	"syscall"
 )
 
-// timers has the numbers of the timerCalls.
+// timers has the numbers of the system calls that set a timer.
 var timers = []uint32{syscall.SYS_ALARM, syscall.SYS_SETITIMER, syscall.SYS_TIMER_CREATE, syscall.SYS_TIMER_SETTIME}
 
-// restartCalls begins to trace the caller's process, so that no signal lets its later calls on files fail with EINTR.
+// restartCalls begins to trace the process that makes the system call c, so that no signal lets its later calls on
+// files fail with EINTR.
 //
-// A signal can interrupt a suspended call until the listener has received the call. If the signal's handler lacks
-// SA_RESTART, a call such as mkdir then fails, which it never does on a local disk. Only a tracer can prevent that. The
-// command's own process is not traced, because exec.Cmd.Wait would mistake its ptrace stops for its exit. Go's handlers
-// have SA_RESTART.
+// The firewall's seccomp filter suspends these calls, and a signal can interrupt a suspended call until the firewall
+// has received it. If the signal's handler lacks SA_RESTART, a call such as mkdir then fails, which it never does on a
+// local disk. Only a tracer can prevent that. The process of the command that the firewall runs is not traced, only its
+// children: exec.Cmd.Wait would mistake its ptrace stops for its exit, and Go's handlers have SA_RESTART anyway.
 func (f *Firewall) restartCalls(c call) {
 	thread := strconv.Itoa(int(c.pid))
 	if f.seized[thread] {

@@ -17,11 +17,12 @@ const maxRefused = 16
 // userDatabase matches the sockets at which the C library looks up users and groups: nscd, systemd and SSSD.
 var userDatabase = regexp.MustCompile(`^((/var)?/run/(nscd/socket|systemd/userdb/[\w.]+)|/var/lib/sss/pipes/nss)$`)
 
-// standInAddress is where the overlay connects two real sockets when a program asks for a connection's descriptor. They
-// are not looked up in /proc/net, whose content depends on other programs and could change a run.
+// standInAddress is where the overlay connects two real sockets, as stand-ins for a simulated connection whose file
+// descriptor a program asks for. The firewall records these sockets itself, and does not look them up in /proc/net,
+// whose content depends on other programs and could change a run.
 var standInAddress = netip.AddrFrom4([4]byte{127, 87, 84, 1})
 
-// handle replies to a suspended call.
+// handle replies to a system call that seccomp has suspended.
 func (f *Firewall) handle(c call) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -172,7 +173,7 @@ func readTable(name string) string {
 	return string(table)
 }
 
-// note records a refusal for Close.
+// note records a refusal, for Close to return.
 func (f *Firewall) note(c call, what string) {
 	line := "refused " + what
 	if len(f.refused) < maxRefused && !slices.Contains(f.refused, line) && !f.isLeftOver(c) {

@@ -22,8 +22,8 @@ var dispensable = []struct{ tool, change *regexp.Regexp }{
 	{regexp.MustCompile(``), regexp.MustCompile(`/__pycache__(/|$)`)},
 }
 
-// isDispensable reports whether a change of a file, such as "link", is listed in dispensable. command has the arguments
-// of the caller's process.
+// isDispensable reports whether a change of a file is listed in dispensable. what is the kind of change, such as
+// "link". command is the command line of the process that makes the change.
 func isDispensable(what, file string, command []string) bool {
 	tool := toolOf(command)
 	for _, d := range dispensable {
@@ -34,7 +34,8 @@ func isDispensable(what, file string, command []string) bool {
 	return false
 }
 
-// toolOf returns the program of a command. For git, it appends the subcommand, and --local, which demands hard links.
+// toolOf returns the program of a command. For git, it appends the subcommand. For git clone --local it also appends
+// that flag, because such a clone fails without hard links.
 func toolOf(command []string) string {
 	if path.Base(command[0]) != "git" {
 		return command[0]

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// heapGoal returns by how many bytes the heap may grow before the next garbage collection.
 func heapGoal() uint64 {
 	var stats runtime.MemStats
 	runtime.GC()

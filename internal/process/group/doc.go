@@ -2,7 +2,7 @@
 // leaves behind, and [Guard] kills a command when this process ends. [TempName] and [RunName] name this process's
 // temporary folders, so that package leftovers can find them.
 //
-// A test may start servers and forget them, or be killed before it can stop them. A search runs a test many hundred
+// A test may start servers and forget them, or be killed before it can stop them. A search runs a test hundreds of
 // times: what each run leaves behind would add up until the machine is full.
 //
 // The package needs process groups, which exist on Unix systems. Elsewhere, leftover processes keep running.

@@ -4,7 +4,8 @@ package group
 
 import "os/exec"
 
-// Run runs a command, which a console's Ctrl-C does not reach. Processes that it has started may outlive it here.
+// Run runs a command so that Ctrl-C in the console does not reach it. On this system, processes that the command has
+// started may outlive it.
 func Run(command *exec.Cmd) error { return RunWith(command, (*exec.Cmd).Start) }
 
 // RunWith is like Run, but calls start to start the command.
@@ -16,5 +17,6 @@ func RunWith(command *exec.Cmd, start func(*exec.Cmd) error) error {
 	return command.Wait()
 }
 
-// Guard does nothing here: the command may outlive this process.
+// Guard does nothing on this system, so the command may outlive this process. On Unix, it arranges for the command to
+// be killed when this process ends.
 func Guard(*exec.Cmd) error { return nil }

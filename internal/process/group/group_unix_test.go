@@ -55,7 +55,7 @@ func TestGuardedProcessesEndWithAKilledOwner(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// A pipe has an end of file only when no process has it open for writing any more.
+// The processes inherit the write end of a pipe, so reading it to its end proves that all of them have ended.
 func TestProcessesEndWithTheCommandThatStartedThem(t *testing.T) {
 	need.Program(t, "sh")
 	need.Program(t, "sleep")
@@ -68,7 +68,7 @@ func TestProcessesEndWithTheCommandThatStartedThem(t *testing.T) {
 			defer cancel()
 			command := exec.CommandContext(ctx, "sh", "-c", script)
 			command.ExtraFiles = []*os.File{writer}
-			command.Stdout = write(func() { cancel() }) // the other process exists
+			command.Stdout = write(func() { cancel() }) // the output shows that sleep has been started
 			if name == "ended" {
 				command.Stdout = nil
 			}
@@ -81,6 +81,7 @@ func TestProcessesEndWithTheCommandThatStartedThem(t *testing.T) {
 	}
 }
 
+// write is an io.Writer that calls itself for each write, and discards the data.
 type write func()
 
 func (w write) Write(text []byte) (int, error) { w(); return len(text), nil }

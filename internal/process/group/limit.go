@@ -63,7 +63,7 @@ func (m *Meter) Await(ctx context.Context, usage func() Usage, limit time.Durati
 	return true
 }
 
-// Limit calls stop if Await reports that a process group has used up a limit.
+// Limit calls stop when the process group of leader has used up the time limit, as Await measures it.
 func (m *Meter) Limit(ctx context.Context, leader int, limit time.Duration, stop func()) {
 	if m.Await(ctx, func() Usage { return UsageOf(leader) }, limit) {
 		stop()

@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// charge returns how much of the interval between two samples of a process group counts toward its time limit. A busy
+// group is runnable, so the time in which it used no CPU was spent waiting for a core.
 func TestWaitingForACoreDoesNotCountTowardTheLimit(t *testing.T) {
 	const ms = time.Millisecond
 	for now, want := range map[Usage]time.Duration{
@@ -20,6 +22,7 @@ func TestWaitingForACoreDoesNotCountTowardTheLimit(t *testing.T) {
 	}
 }
 
+// sleep returns how long a process group has slept between two samples.
 func TestWaitingForACoreDoesNotCountAsSleep(t *testing.T) {
 	const ms = time.Millisecond
 	for now, want := range map[Usage]time.Duration{

@@ -31,7 +31,8 @@ func KillMarked(command *exec.Cmd, variable string) {
 	}
 }
 
-// startedAfter returns the processes that may be newer than a given process. IDs increase until they wrap around.
+// startedAfter returns the processes that may be newer than the process first. IDs increase until they wrap around. If
+// the latest ID, the last field of /proc/loadavg, shows that they have wrapped, it returns all processes.
 func startedAfter(first int) (pids []int) {
 	entries, _ := os.ReadDir("/proc") // Without /proc, only the command's process group is killed.
 	load, _ := os.ReadFile("/proc/loadavg")

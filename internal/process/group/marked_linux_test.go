@@ -12,8 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// A pipe has an end of file only when no process has it open for writing any more.
-func TestMarkedProcessEndsOutsideOfItsGroup(t *testing.T) {
+// The shell leaves behind a process in a new session, which keeps writer open. KillMarked must find that process by its
+// mark, an inherited environment variable. ReadAll returns only when the process is dead, because a pipe has an end of
+// file only when no process has it open for writing.
+func TestKillMarkedKillsAProcessThatLeftItsGroup(t *testing.T) {
 	need.Program(t, "sh")
 	need.Program(t, "setsid")
 	reader, writer, err := os.Pipe()

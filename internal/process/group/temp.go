@@ -17,13 +17,13 @@ var (
 	tempOwner  = fmt.Sprintf("%010x", rand.Uint64()>>24)
 	runOwner   = shortOwner(tempOwner)
 	tempCount  atomic.Uint32
-	beforeName = func(string) {}
+	beforeName = func(string) {} // see BeforeTempName
 )
 
 // TempOwner returns the token that distinguishes the temporary names of this process from the names of other processes.
 func TempOwner() string { return tempOwner }
 
-// shortOwner returns the form that a TempOwner has in a RunName.
+// shortOwner returns the abbreviation of a TempOwner token that the names from RunName contain.
 func shortOwner(owner string) string {
 	n, _ := strconv.ParseUint(owner, 16, 40)
 	return fmt.Sprintf("%06s", base36(n>>9))
@@ -40,7 +40,7 @@ func tempPath(base string) string {
 }
 
 // TempName returns a new path for a temporary folder. All paths of a kind have the same length, because programs keep
-// them in memory.
+// them in memory, and the length must not change a program's memory layout between runs.
 func TempName(kind string) string {
 	return tempPath(fmt.Sprintf("windtunnel-%s-%s%06x", kind, tempOwner, tempCount.Add(1)%(1<<24)))
 }

@@ -26,7 +26,7 @@ type Test struct {
 	Started func(*os.Process) // may be nil
 }
 
-// A Runner is like Run, and also calls started when the command has started.
+// A Runner is like the function Run of this package, and also calls started when the command has started.
 type Runner func(command *exec.Cmd, started func()) error
 
 // Ended is how the process of a Test has ended.
@@ -75,6 +75,7 @@ func (t Test) Run(ctx context.Context) (_ Ended, err error) {
 	return Ended{State: command.ProcessState, TimedOut: timedOut}, err
 }
 
+// runOutside is the Runner without a sandbox.
 func runOutside(command *exec.Cmd, started func()) error {
 	return RunWith(command, func(command *exec.Cmd) error {
 		err := command.Start()

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
-// The environment variables of a guard process.
+// The environment variables of a guard, a process that removes its owner's temporary folders after the owner has ended.
 const folderVariable, ownerVariable = "WINDTUNNEL_SWEEP_FOLDER", "WINDTUNNEL_SWEEP_OWNER"
 
 // hasGuard says that this program calls RunGuardIfAsked. A program that does not would run its main function when
@@ -28,16 +28,17 @@ func RunGuardIfAsked() {
 	}
 }
 
-// guards has the guard of each folder. A command holds the write end of the guard's input, which has to stay open.
+// guards has the guard process of each folder. Keeping the exec.Cmd keeps the write end of the guard's standard input
+// open; the guard takes EOF for the end of its owner.
 var guards = struct {
 	sync.Mutex
 	of map[string]*exec.Cmd
 }{of: map[string]*exec.Cmd{}}
 
 // Guard starts a process that removes this process's temporary folders in a folder as soon as this process has ended.
-// It is for folders that last as long as the process, and that are too large to wait for the next command, such as the
-// files of database servers. It needs no [Track]. In a program without [RunGuardIfAsked], the folders
-// stay until a later process claims the folder.
+// It is for folders that last as long as the process, and that are too large to be left for the next windtunnel command
+// to remove, such as the files of database servers. It needs no [Track]. In a program without [RunGuardIfAsked], the
+// folders stay until a later process cleans up the same folder.
 func Guard(folder string) error {
 	c := claimOnce(folder)
 	guards.Lock()
@@ -63,8 +64,8 @@ func Guard(folder string) error {
 	return nil
 }
 
-// sweepAfterEnd is the work of a guard, which needs no lock to know that the owner has ended. It prints nothing: the
-// owner or the next command reports what is left.
+// sweepAfterEnd removes the owner's folders. The guard calls it after EOF on its input, and so needs no file lock to
+// know that the owner has ended. It prints nothing: the owner or the next command reports what is left.
 func (c claim) sweepAfterEnd() {
 	if len(c.sweep()) > 0 {
 		time.Sleep(time.Second) // Programs that were still dying may have written files.

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// A command removes its temporary folders when it ends, but must not descend into a mount point. start runs such a
+// command as a child process, and end lets it exit and returns its messages.
 func TestAMountPointIsReportedOnceAndRemovedAfterUnmounting(t *testing.T) {
 	bind := need.OwnMounts(t)
 	if bind == nil {

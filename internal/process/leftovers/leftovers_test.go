@@ -22,8 +22,9 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestCommand is the child process of the other tests. It makes folders, prints the name of a kept folder, and exits
-// when its input ends.
+// TestCommand is the child process of the other tests. It makes temporary folders, prints the name of the last folder,
+// and exits when its input ends. Its argument is "plain", "guarded" (it starts a guard) or "keeping" (it also makes a
+// folder that must outlive it).
 func TestCommand(t *testing.T) {
 	kind := need.Arguments(t)[0]
 	sweep := Track()
@@ -44,6 +45,7 @@ func TestCommand(t *testing.T) {
 	}
 }
 
+// command is a child process that runs TestCommand.
 type command struct {
 	*exec.Cmd
 	input    io.Closer
@@ -78,7 +80,7 @@ func (c *command) end(t *testing.T) (problems string) {
 	return c.problems.String()
 }
 
-func TestACommandRemovesItsOwnFoldersAndThoseOfKilledCommands(t *testing.T) {
+func TestACommandRemovesItsOwnFoldersAndTheFoldersOfKilledCommands(t *testing.T) {
 	folder := t.TempDir()
 	living := start(t, folder, "plain")
 	ofLiving := list(folder)
@@ -92,6 +94,7 @@ func TestACommandRemovesItsOwnFoldersAndThoseOfKilledCommands(t *testing.T) {
 	require.Equal(t, []string{killed.last}, list(folder), "a KeptName stays")
 }
 
+// A guard is a helper process that removes the folders of a command as soon as the command dies.
 func TestAGuardRemovesFoldersAtOnce(t *testing.T) {
 	folder := t.TempDir()
 	start(t, folder, "guarded").kill() // Wait returns when the guard has closed the standard error, too.
@@ -99,6 +102,7 @@ func TestAGuardRemovesFoldersAtOnce(t *testing.T) {
 }
 
 func TestSimilarNamesAreNotSwept(t *testing.T) {
+	// These are IDs of commands: one has died, one has not yet written its marker file, and one has no owner folder.
 	const dead, starting, unknown = "0123456789", "1111111111", "2222222222"
 	folder := t.TempDir()
 	require.NoError(t, newClaim(folder, dead).lock.Close())

@@ -4,5 +4,6 @@ package leftovers
 
 import "io/fs"
 
-// isOurs reports true, because each user has a temporary folder of their own.
+// isOurs reports whether a file in the temporary folder belongs to this user. That is always so here, because each user
+// has a temporary folder of their own.
 func isOurs(fs.FileInfo) bool { return true }

@@ -4,4 +4,5 @@ package memfile
 
 import "os"
 
+// allowHoles does nothing: only on Windows must a file be marked as sparse.
 func allowHoles(*os.File) {}

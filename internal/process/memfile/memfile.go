@@ -6,8 +6,8 @@ import (
 	"unsafe"
 )
 
-// New returns a file, filled with zeros, that is in memory only. Nothing is left of it when the processes that
-// have it have ended. It needs Linux.
+// New returns a file, filled with zeros, that is in memory only. kind is a part of its name. The file is gone when all
+// processes that have it open have ended. New needs Linux.
 func New(kind string, size uintptr) (*os.File, error) {
 	file, err := create("windtunnel-" + kind)
 	if err != nil {
@@ -38,7 +38,7 @@ type Shared[T any] struct {
 	Value *T // nil after Close
 }
 
-// Share returns a shared zero value. Close it.
+// Share returns a shared zero value, which the caller must close. kind is as for New.
 func Share[T any](kind string) (*Shared[T], error) {
 	s := &Shared[T]{}
 	file, err := New(kind, unsafe.Sizeof(*s.Value))
@@ -53,7 +53,8 @@ func Share[T any](kind string) (*Shared[T], error) {
 	return s, nil
 }
 
-// Close frees the value, unless another process has it. It may be called again.
+// Close unmaps the value and closes its file. The memory is freed once no other process uses it. Close may be called
+// again.
 func (s *Shared[T]) Close() {
 	if s.Value != nil {
 		unmap(unsafe.Slice((*byte)(unsafe.Pointer(s.Value)), unsafe.Sizeof(*s.Value)))

@@ -8,7 +8,8 @@ import (
 	"unsafe"
 )
 
-// create calls memfd_create, which package syscall lacks. Package overlay may depend on no other module.
+// create calls memfd_create, which package syscall lacks. It cannot use golang.org/x/sys, because package overlay
+// imports this package, and may depend on no other module.
 func create(name string) (*os.File, error) {
 	const closeOnExec = 1
 	call, ok := map[string]uintptr{"amd64": 319, "arm64": 279}[runtime.GOARCH]

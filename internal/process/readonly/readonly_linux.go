@@ -11,7 +11,8 @@ import (
 	"unsafe"
 )
 
-// Start starts a command under a seccomp filter. The command must have a Stdout and a Stderr.
+// Start starts a command under a seccomp filter that keeps it from changing files and opening sockets. The command must
+// have a Stdout and a Stderr.
 func Start(command *exec.Cmd) error {
 	if command.Stdout == nil || command.Stderr == nil { // Package exec would open os.DevNull under the filter.
 		return errors.New("the command has no Stdout or no Stderr")
@@ -30,6 +31,7 @@ func Start(command *exec.Cmd) error {
 }
 
 func restrictThread() error {
+	// PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER
 	const setNoNewPrivs, byFilter = 38, 2
 	if _, _, errno := syscall.RawSyscall6(syscall.SYS_PRCTL, setNoNewPrivs, 1, 0, 0, 0, 0); errno != 0 {
 		return os.NewSyscallError("prctl", errno)
@@ -44,7 +46,8 @@ func restrictThread() error {
 	return nil
 }
 
-// changingCalls returns the calls that open a socket, or change a file by its name, whatever their arguments.
+// changingCalls returns the system calls that are forbidden whatever their arguments: they open a socket, or change a
+// file by its name.
 func changingCalls() []uint32 {
 	const fchmodat2, setxattrat, removexattrat = 452, 463, 466
 	calls := []uint32{
@@ -67,6 +70,8 @@ func changingCalls() []uint32 {
 		futimesat, renameat2)
 }
 
+// filter returns the BPF program of the filter. Its actions are SECCOMP_RET_TRAP (0x30000), which raises SIGSYS,
+// SECCOMP_RET_ERRNO (0x50000) and SECCOMP_RET_ALLOW (0x7fff0000).
 func filter() []syscall.SockFilter {
 	const (
 		load, finish = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, syscall.BPF_RET | syscall.BPF_K
@@ -91,8 +96,9 @@ func filter() []syscall.SockFilter {
 		}...)
 	}
 	always(trap, changingCalls()...)
-	// Package os tries pidfdSendSignal on the starting thread, so that call must not trap. A filter cannot read the
-	// operations of io_uring or the flags of openat2; after this error, programs fall back to other calls.
+	// These calls fail with ENOSYS. Package os tries pidfdSendSignal on the starting thread, so that call must not
+	// trap. A filter cannot read the operations of io_uring or the flags of openat2; after ENOSYS, programs fall back
+	// to other calls.
 	always(syscall.SockFilter{Code: finish, K: 0x50000 | uint32(syscall.ENOSYS)},
 		syscall.SYS_KILL, pidfdSendSignal, ioUringSetup, openat2)
 	ifWrites(syscall.SYS_OPENAT, 2)

@@ -40,7 +40,7 @@ func TestAProgramReadsButChangesNothing(t *testing.T) {
 		command.Dir, command.Env = folder, append(os.Environ(), variable+"="+name)
 		command.Stdout, command.Stderr = &out, &out
 		require.NoError(t, Start(command))
-		_ = command.Wait() // The output says how it has ended.
+		_ = command.Wait() // The output shows whether the action has succeeded.
 		require.Regexp(t, map[bool]string{true: "^done", false: "^SIGSYS"}[name == "read"], out.String(), name)
 	}
 	text, err := os.ReadFile(filepath.Join(folder, "file"))

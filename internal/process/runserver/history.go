@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// maxTestCPU is the CPU time above which a test is not served. It would gain little, and might exceed maxRunTime on
-	// a busy machine.
+	// maxTestCPU is the CPU time above which a test is not served, that is, not run in a run server. It would gain
+	// little, and might exceed maxRunTime on a busy machine.
 	maxTestCPU = time.Second
 
 	// maxRunTime is the real time after which a served run is given up. A served run lacks the runtime's monitor
@@ -22,8 +22,8 @@ const (
 	// The number of served runs of a binary, and of a test, at which the first audit takes place. An audit repeats a
 	// served run in a new process, to check that both agree.
 	firstAudit, firstTestAudit = 8, 64
-	auditGrowth                = 8
-	maxAuditGap                = 1024 // served runs between two audits
+	auditGrowth                = 8    // the factor by which the number of served runs grows between audits
+	maxAuditGap                = 1024 // the most served runs between two audits
 	maxConfirmed               = 256  // failure keys remembered per test; runs with further keys are repeated each time
 )
 
@@ -34,7 +34,8 @@ type tally struct {
 	obstacle          string // why the binary or test cannot be served; empty if no reason is known
 }
 
-// audit reports whether the latest served run is to be audited, and if so records the audit.
+// audit reports whether the latest served run is to be audited, and if so records the audit. first is the number of
+// served runs at which the first audit is due.
 func (t *tally) audit(first int) bool {
 	due := t.served >= max(first, min(auditGrowth*t.audited, t.audited+maxAuditGap))
 	if due {
@@ -57,8 +58,8 @@ type binaryHistory struct {
 type history struct {
 	tally
 	binary    *binaryHistory
-	long      bool // the test's latest process has exceeded maxTestCPU, or its first run has exceeded maxFirstRunTime
-	confirmed map[string]bool
+	long      bool            // its latest process exceeded maxTestCPU, or its first run maxFirstRunTime
+	confirmed map[string]bool // the failure keys that a new process has reproduced
 }
 
 // servable reports whether the next run may be served. The first run of a binary is never served, because a new process
@@ -117,8 +118,8 @@ func (p *Pool) Observe(test Test, results shm.Results, cpu time.Duration) {
 	b.obstacle = cmp.Or(b.obstacle, obstacleTexts[start.Own])
 }
 
-// NeedsRepeat reports whether a served run must be compared with a new process: if its failure has a key that is not
-// confirmed yet, and now and then as an audit. The key of a run that has passed is empty.
+// NeedsRepeat reports whether a served run must be repeated in a new process. It must if no new process has reproduced
+// its failure key yet, and now and then as an audit. The key of a run that has passed is empty.
 func (p *Pool) NeedsRepeat(test Test, key string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -140,7 +141,8 @@ func (p *Pool) Confirm(test Test, key string) {
 type Cost struct {
 	Processes, Served int           // the numbers of runs in new processes and in run servers
 	CPU               time.Duration // the CPU time of the starts of the new processes
-	// Why the binary cannot be served, or else why its test with the most processes cannot.
+	// Obstacle says why the binary cannot be served. If only some of its tests cannot, it is the reason for the test
+	// that has needed the most new processes.
 	Obstacle string
 }
 

@@ -16,7 +16,7 @@ const (
 	maxIdleBytes = 640 << 20 // the memory of all idle servers together; a single server may exceed it
 	serverBytes  = 20 << 20  // the memory that a server needs beside the heap that its initialization uses
 	maxDemands   = 4096      // number of startKeys whose requests are remembered
-	maxUnused    = 2000      // a server unused for this many requests ends if another server has its binary
+	maxUnused    = 2000      // a server unused for this many requests is closed if another server runs the same binary
 )
 
 // Pool has the run servers of one build. The zero value is ready, and safe for concurrent use. Close it.
@@ -33,19 +33,21 @@ type Pool struct {
 // It is equal for requests that one server can serve.
 type startKey struct {
 	binary     string
-	start      string
-	clockShift time.Duration
-	blocks     int
+	start      string        // Request.Start
+	clockShift time.Duration // Request.ClockShift, or 0 if the start does not use the clock
+	blocks     int           // Request.Blocks, the size of the coverage data
 }
 
-// demand has the times of the latest requests for a start that found no server, the latest first.
+// demand has the times (values of Pool.now) of the last three requests for a start that found no server, the latest
+// first.
 type demand [3]int
 
+// pooled is a server of the pool.
 type pooled struct {
 	server
 	key   startKey
-	bytes uint64
-	used  int // Pool.now at the server's latest run; 0 if the server is not started
+	bytes uint64 // an estimate of its memory
+	used  int    // Pool.now at the server's latest run; 0 if the server is not started
 }
 
 // Serve executes a run in a server. After an error, which is ErrNoServer or a StoppedError, the run needs a new
@@ -58,7 +60,9 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error
 	if s.used == 0 {
 		if err := s.start(ctx, r); err != nil {
 			p.discard(ctx, s, r.Test, func(h *history) {
-				if !errors.Is(err, errTooLong) || r.Timeout >= maxRunTime { // A short limit concerns only this run.
+				// A short limit concerns only this run. Any other error is an obstacle, a reason not to use servers for
+				// this binary.
+				if !errors.Is(err, errTooLong) || r.Timeout >= maxRunTime {
 					h.binary.obstacle = cmp.Or(h.binary.obstacle, err.Error())
 				}
 			})

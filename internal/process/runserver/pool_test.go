@@ -13,6 +13,8 @@ func TestServersRequestedInRotationDoNotEvictEachOther(t *testing.T) {
 	var p Pool
 	p.Observe(Test{}, shm.Results{Started: 1}, 0)
 	started := 0
+	// ask requests a server for the numbered start (the state of a process before its tests begin), and reports whether
+	// the pool has provided one.
 	ask := func(start int) bool {
 		s, _ := p.take(Request{Start: fmt.Sprint(start)})
 		if s == nil {
@@ -36,6 +38,7 @@ func TestServersRequestedInRotationDoNotEvictEachOther(t *testing.T) {
 	require.LessOrEqual(t, len(p.demands), maxDemands)
 }
 
+// An audit repeats a server's run in a new process, to check that the result is the same.
 func TestAuditsBecomeRareButNeverEnd(t *testing.T) {
 	var p Pool
 	var audits []int
@@ -74,6 +77,8 @@ func TestManyTestsShareOneServerAndItsAudits(t *testing.T) {
 	require.Equal(t, []int{8, 64, 512, 1536, 2560, 3584}, audits)
 }
 
+// An obstacle, here a call of C code, keeps a test from using a run server. It affects the binary's other tests only if
+// the initialization of the process has caused it (Start.Own).
 func TestOnlyAnUnshareableInitializationExcludesOtherTests(t *testing.T) {
 	var p Pool
 	a, b := Test{Pattern: "A"}, Test{Pattern: "B"}

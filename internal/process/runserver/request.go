@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// Options say how a run shares its start: the initialization of the packages and TestMain. With the zero value, the run
-// is a new process whose start is determined by the run's seed.
+// Options say how a run shares its start with other runs. The start is the initialization of the packages and TestMain.
+// A served run continues from the start of a run server, and does not repeat it. With the zero value, the run is a new
+// process whose start is determined by the run's seed.
 type Options struct {
 	// CommonStart gives the start the seed 0. The seed of the run then applies from the first test on.
 	CommonStart bool
@@ -35,13 +36,13 @@ type Options struct {
 // Report is what a run has shown about its start.
 type Report struct {
 	Preempted bool // see Options.Preempts
-	Served    bool
+	Served    bool // a run server has made the run
 	Shareable bool // nothing in the start prevents sharing it
 	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock that the rest of the run
 	// does.
 	StartUsesClock, TestUsesClock bool
 	StartCPU                      time.Duration
-	// CPU is the whole process's time outside of the kernel. A served run has its real time instead.
+	// CPU is the CPU time of the whole process outside of the kernel. For a served run, it is the elapsed real time.
 	CPU time.Duration
 	// Slept estimates how long a new process has used no CPU, and has waited for neither a core nor a disk.
 	Slept time.Duration
@@ -53,10 +54,10 @@ type Test struct{ Binary, Pattern string }
 // Request asks for a run.
 type Request struct {
 	Test       Test
-	Start      string // equal for runs whose starts are equal, apart from ClockShift
-	ClockShift time.Duration
+	Start      string        // equal for runs whose starts are equal, apart from ClockShift
+	ClockShift time.Duration // the offset of the run's simulated clock
 	Timeout    time.Duration // applies separately to the start and to the rest of the run
-	Blocks     int           // the bytes of shm.Run.Covered that are in use
+	Blocks     int           // the bytes of shm.Run.Covered that are in use, one for each coverage block
 	// Writes limits and records the changes of files. It must be nil for all requests with one Start, or for none.
 	Writes *writes.Monitor
 

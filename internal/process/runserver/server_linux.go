@@ -25,10 +25,10 @@ import (
 // server is the process of a run server. It executes one run at a time. Close it, even if start has failed.
 type server struct {
 	command          *exec.Cmd
-	wall             firewall.Firewall
+	wall             firewall.Firewall // the seccomp filter that limits the process's changes of files
 	memory           *memfile.Shared[shm.Run]
 	requests, output *os.File
-	folder           string
+	folder           string       // the TMPDIR of the runs
 	waiting          bool         // the process waits for a request
 	stopped          StoppedError // describes a run that has taken too long
 
@@ -36,11 +36,12 @@ type server struct {
 	clockShift time.Duration
 	results    shm.Results
 	counts     recordCounts
-	covered    []byte
-	printed    []byte
+	covered    []byte // the coverage counters
+	printed    []byte // the output
 }
 
-// recordCounts is the beginning of shm.Records. The rest is only appended to.
+// recordCounts is the header of shm.Records, up to its entries. Entries are only appended, so restoring the header is
+// enough to reset the records.
 type recordCounts [unsafe.Offsetof(shm.Records{}.Entries)]byte
 
 func countsOf(run *shm.Run) *recordCounts { return (*recordCounts)(unsafe.Pointer(&run.Records)) }
@@ -88,7 +89,8 @@ func (s *server) spawn(command *exec.Cmd) (err error) {
 	return s.wall.Start(command)
 }
 
-// await returns the output up to the next marker, or the obstacle that the process has reported.
+// await returns the output up to the next marker, which the process prints when it is ready for a run. If the process
+// has reported an obstacle (something that a run server cannot do), await returns that as the error.
 func (s *server) await(ctx context.Context, limit time.Duration) (output []byte, err error) {
 	s.waiting, err = false, s.output.SetReadDeadline(time.Now().Add(limit))
 	stop := context.AfterFunc(ctx, func() { s.output.Close() })
@@ -166,8 +168,7 @@ func (s *server) usage(server int) group.Usage {
 	return group.UsageOf(cmp.Or(int(atomic.LoadUint64(&s.memory.Value.Server.Pid)), server))
 }
 
-// cleanUp removes what is left of a run that has hit an obstacle, something that a server cannot do. It reports whether
-// the server can make another run.
+// cleanUp removes what is left of a run that has hit an obstacle. It reports whether the server can make another run.
 func (s *server) cleanUp() (ok bool) {
 	// With ObstacleRank, the run ends before its test begins, and so leaves nothing behind.
 	if s.memory.Value.Start.Obstacle != shm.ObstacleRank {

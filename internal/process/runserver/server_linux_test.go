@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// A run that loses its files fails, and the caller would take that for a failure of the test.
+// If the files of a run were removed before the run is killed, the run would fail, and the caller would take that for a
+// failure of the test.
 func TestARunThatTakesTooLongKeepsItsFilesUntilItIsKilled(t *testing.T) {
 	need.Program(t, "sh")
 	var s server

@@ -13,7 +13,8 @@ import (
 )
 
 // Only a process within a new network namespace can bring up its loopback interface. So this program starts itself
-// there as a helper, under the name in the constant helper, and then replaces itself by the command.
+// there as a helper, with the constant helper as argv[0]. The helper brings up the interface, and then executes the
+// command.
 const helper, self = "windtunnel-sandbox", "/proc/self/exe"
 
 // hasHelper says that this program has called RunHelperIfAsked. A program that has not, such as a test binary, would

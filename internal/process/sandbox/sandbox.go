@@ -34,7 +34,7 @@ func Check() error {
 type Sandbox struct {
 	Outside bool            // The command may reach real servers.
 	Writes  *writes.Monitor // may be nil; only the firewall enforces its limits on file changes
-	Refused *[]string       // gets the result of firewall.Firewall.Close; may be nil
+	Refused *[]string       // gets the refused calls (see Firewall.Close); may be nil
 	// SharesNetwork leaves out the namespace. Only then does the firewall see which real servers the command looks for.
 	SharesNetwork bool
 }

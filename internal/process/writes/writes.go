@@ -1,8 +1,10 @@
 // Package writes has the rule for the files that the processes of one run may change, and the record of what they have
-// tried. On Linux, package firewall enforces the rule. Elsewhere the guard in the overlay does.
+// tried. On Linux, package firewall enforces the rule on their system calls. Elsewhere the guard does: a check that the
+// overlay adds to the standard library.
 //
-// The rule is a list of zones, which package sourcetree chooses. The record, rather than the result of the test,
-// decides how a run is judged: a test may ignore the error of a refused write, or may fail only because of it.
+// The rule is a list of zones (folders that a run may or may not change), which package sourcetree chooses. The record,
+// rather than the result of the test, decides how a run is judged: a test may ignore the error of a refused write, or
+// may fail only because of it.
 //
 //simvet:outside it describes real processes
 package writes
@@ -24,10 +26,10 @@ const Unreadable = "a file whose name cannot be read"
 
 // A Monitor collects the Record of a run. It is safe for concurrent use. A nil Monitor allows every change.
 type Monitor struct {
-	Zones shm.Zones // The run may also change its own TMPDIR.
-	// Copyable has the closed (write-protected) folders that another process of the run could get a copy of. A hard
-	// link to one of their files is refused. A hard link to any other closed file fails as if it crossed file systems;
-	// see Record.Declined.
+	Zones shm.Zones // the folders, classified by whether the run may change them; it may also change its own TMPDIR
+	// Copyable has the closed (write-protected) folders that could be given to the run as a private copy, in another
+	// process. A hard link to one of their files is refused. A hard link to any other closed file fails as if it
+	// crossed file systems; see Record.Declined.
 	Copyable []string
 	// RestartsCalls asks the firewall to restart the calls that a signal interrupts while they wait for its decision.
 	// That needs ptrace, so it is only for a test that has failed with Record.WasInterrupted.
@@ -45,8 +47,8 @@ type Record struct {
 	IsIncomplete bool     // other paths of the copy may have changed, too
 
 	IsRefused bool
-	// Refused is the first path whose change was refused. It is empty if the guard has ended the run before something
-	// whose changes it cannot see, such as a child process.
+	// Refused is the first path whose change was refused. It is empty if the overlay's guard has ended the run before
+	// an action whose changes the guard cannot see, such as the start of a child process.
 	Refused string
 	// Child is the name of the program that has tried that change, unless it was the test's own process.
 	Child string

@@ -94,7 +94,7 @@ func f() {
 	}, others)
 }
 
-func TestRunsAreCountedAndWhatNeverHeldIsListed(t *testing.T) {
+func TestRunsAreCountedAndAssertionsThatNeverHeldAreListed(t *testing.T) {
 	var tally Tally
 	held := overlay.Assertion{Kind: reachable, Name: "b 1", Held: true, File: "a.go", Line: 2}
 	tally.Add([]overlay.Assertion{held, held, {Kind: sometimes, Name: "c", File: "a.go", Line: 3}}) // on two nodes
@@ -113,7 +113,8 @@ func TestRunsAreCountedAndWhatNeverHeldIsListed(t *testing.T) {
 	require.Empty(t, Describe(nil, 3))
 }
 
-// This test's own binary links only one of the two assertion libraries.
+// The log needs only one environment variable, because this test's own binary links only one of the two assertion
+// libraries: windtunnel's package assert, and not the SDK of Antithesis.
 func TestALogReturnsOnlyCompleteLines(t *testing.T) {
 	need.Linux(t)
 	assert.Sometimes(false, "in this test")

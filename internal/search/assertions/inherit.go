@@ -5,8 +5,8 @@ import (
 	"os/exec"
 )
 
-// Inherit is like Env for a process that cannot open our descriptors through /proc, such as a node. The process
-// inherits the descriptors instead.
+// Inherit tells the assertion libraries in a command's process where to write, as Env does. It is for a process that
+// cannot open our descriptors through /proc, such as a node. The process inherits the descriptors instead.
 func (l *Log) Inherit(command *exec.Cmd) {
 	if l == nil {
 		return

@@ -18,7 +18,7 @@ const (
 	unreachable         = "Unreachable"
 )
 
-// Broken reports whether a report fails its run.
+// Broken reports whether the report of an assertion fails its run.
 func Broken(a overlay.Assertion) bool { return !a.Held && CanFail(a.Kind) }
 
 // Reached returns the report of a run that has reached a state.
@@ -59,13 +59,14 @@ func kindOf(function string) string {
 	return ""
 }
 
+// parseOwn parses a report line of windtunnel's own assertion packages.
 func parseOwn(line []byte) (a overlay.Assertion, ok bool) {
 	_, err := fmt.Sscanf(string(line), "%s %t %q %q %d", &a.Kind, &a.Held, &a.Name, &a.File, &a.Line)
 	return a, err == nil
 }
 
-// withoutCgo is an assertion that the SDK itself breaks in a program that is built without cgo. That matters only on
-// Antithesis's own machines.
+// withoutCgo is the name of an assertion of the Antithesis SDK itself, which fails in a program that is built without
+// cgo. That matters only on Antithesis's own machines, so it is ignored.
 const withoutCgo = "Go application under test compiled with CGO enabled"
 
 func parseAntithesis(line []byte) (a overlay.Assertion, ok bool) {

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// Log receives the reports of one process. A binary without assertions has a nil Log.
+// Log receives what the assertion libraries in one process report. A binary without such libraries has a nil Log.
 type Log struct{ files []*reportFile }
 
 // reportFile is the file that one library writes. Libraries cannot share a file, because early releases of the
@@ -25,7 +25,7 @@ type reportFile struct {
 	read    int64 // the number of bytes that were read so far
 }
 
-// maxReports is how much is read at a time, in bytes.
+// maxReports is the most bytes that one Read accepts from a file.
 const maxReports = 16 << 20
 
 // Open returns the log for a process of a binary. Close it.
@@ -51,7 +51,7 @@ func (b *Binaries) Open(binary string) (*Log, error) {
 	return l, nil
 }
 
-// Env returns the variables for the process.
+// Env returns the environment variables that tell the libraries in the process where to write.
 func (l *Log) Env() []string {
 	if l == nil {
 		return nil

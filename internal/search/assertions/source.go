@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
-// Declared is an assertion in the source, or a check of a cluster.
+// Declared is a call in the source that declares an assertion, or a check of package sim/cluster.
 type Declared struct {
 	Kind     string
 	Name     string
@@ -63,7 +63,7 @@ func declaredIn(name string, text []byte) []Declared {
 	return all
 }
 
-// importsOf returns the libraries that a file imports, by the names that it uses for them.
+// importsOf returns the assertion libraries that a file imports, by the names that it uses for them.
 func importsOf(file *ast.File) map[string]library {
 	imported := map[string]library{}
 	for _, spec := range file.Imports {

@@ -24,7 +24,7 @@ func lineTable(binary string) ([]byte, error) {
 	return table, err
 }
 
-// readTable returns nil if a file has no such table.
+// readTable returns Go's line table (pclntab) of an ELF, Mach-O or PE file, or nil if the file has none.
 func readTable(file io.ReaderAt) ([]byte, error) {
 	if linux, err := elf.NewFile(file); err == nil {
 		for _, name := range []string{".gopclntab", ".data.rel.ro.gopclntab"} {

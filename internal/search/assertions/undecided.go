@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// undecidedPrefix is part of two released formats. Package sim/cluster reports a check without a verdict as a reached
-// state with this prefix, and the records of searches store that name. Both are decoded when they are read.
+// undecidedPrefix begins the name of a Count of the runs in which a check, such as linearizability, could neither pass
+// nor fail. It must not change, because two released formats have it: package sim/cluster reports such a check as a
+// coverage state with this prefix, and the records of searches store that name. decodeName decodes it in both.
 const undecidedPrefix = "undecided: "
 
 // CountUndecided returns the count of one run in which a check had no verdict.

@@ -20,7 +20,7 @@ import (
 // A Recipe says how some binaries are built.
 type Recipe struct {
 	Overlay overlay.Overlay
-	Flags   []string // of go build, without -overlay
+	Flags   []string // flags of go build, without -overlay
 	Tests   bool     // the binaries are test binaries, built by go test -c
 	Vetted  bool     // a build also runs go vet, which a kept binary must have passed
 }
@@ -82,8 +82,9 @@ func (b *Batch) find(binary string) *item {
 	return &item{}
 }
 
-// Keep stores the binaries that Build has linked. It asks for their keys again, because a file that was saved during
-// the build would otherwise put its binary under the key of its earlier content.
+// Keep stores the binaries that Build has linked. It computes their keys again and skips a binary whose key has
+// changed: if a source file was edited during the build, the binary would otherwise be stored under the key of the
+// earlier source.
 func (b *Batch) Keep(ctx context.Context) {
 	if b == nil {
 		return

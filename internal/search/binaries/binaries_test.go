@@ -78,7 +78,7 @@ func (m *module) build(before func()) (printed string, isLinked bool) {
 	return string(out), isLinked
 }
 
-// requireNew checks that the next binary prints a text, and is then kept.
+// requireNew checks that the next binary prints a text, and that a further build takes that binary from the cache.
 func (m *module) requireNew(text string) {
 	m.t.Helper()
 	printed, _ := m.build(nil)

@@ -14,8 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/usercache"
 )
 
-// An entry is a folder with one binary, whose name is its key and its checksum. A search runs its own link or copy of
-// the binary, so other searches may replace or remove the entry at any time.
+// An entry of the cache is a folder with one binary. The binary's file name consists of its key, which identifies the
+// inputs of its build, and its checksum. A search runs its own link or copy of the binary, so other searches may
+// replace or remove the entry at any time.
 
 // restore puts the binary of an entry at a path, if the binary has the given key and is intact.
 func restore(entry, key, binary string) bool {
@@ -45,6 +46,7 @@ func store(entry, key, binary string) error {
 	})
 }
 
+// nameOf returns the file name that a binary has in an entry.
 func nameOf(key, binary string) (string, error) {
 	file, err := os.Open(binary)
 	if err != nil {
@@ -56,7 +58,8 @@ func nameOf(key, binary string) (string, error) {
 	return fmt.Sprintf("%s-%x", key, sum.Sum(nil)), err
 }
 
-// place hard-links or copies a binary to a new path. Only the user can enter its folder: -ldflags may hold a secret.
+// place hard-links or copies a binary to a new path. It creates the folder for the user alone, because the binary may
+// contain a secret from -ldflags.
 func place(from, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err

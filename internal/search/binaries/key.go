@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
-// keyFormat changes when a key gets another meaning.
+// keyFormat is part of each key under which a binary is cached. Increase it when the meaning of the keys changes.
 const keyFormat = 1
 
 // listed is what go list says about a package.

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// mixed is a campaign in which one scenario held, one failed twice and one was not deterministic.
+// mixed returns a campaign in which one scenario has passed, one has two failures, and one is not deterministic.
 func mixed() campaign.Result {
 	unbalanced := explore.Failure{Key: "books balance", Invariant: true, Message: "2 < 3 & \"lost\"\x00\n50% gone"}
 	line := explore.Failure{Key: "core/gate/push,1.go:27", Message: "expected: 20"}

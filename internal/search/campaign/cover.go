@@ -24,7 +24,8 @@ const (
 	saveCoverageEvery = 10 * time.Second
 )
 
-// Coverage measures which code of the control plane this process runs. A nil Coverage measures nothing.
+// Coverage measures which code of the load tests' control plane (the packages below core) this process runs. A nil
+// Coverage measures nothing.
 type Coverage struct {
 	source, out string
 	saved       time.Time

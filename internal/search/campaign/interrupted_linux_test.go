@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// interruptedFolder is the variable that names the folder of the program that is interrupted.
+// interruptedFolder is the environment variable that makes this test binary act as the command that is killed. Its
+// value is the folder to write to.
 const interruptedFolder = "WINDTUNNEL_TEST_FILES"
 
 // writeAll writes the files that a command leaves for the next command: a result and a failure.

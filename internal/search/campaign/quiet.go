@@ -29,7 +29,8 @@ type learned struct {
 	runs       int
 }
 
-// A feature is a state, a fault with an effect, a rare branch, a fault at a call site or a failure.
+// A feature is something that a run has covered: a coverage state, a fault with an effect, a rare branch, a fault at a
+// call site or a failure.
 type feature struct{ kind, name string }
 
 // NewQuiet returns a Quiet for the scenarios of a campaign.
@@ -48,7 +49,7 @@ func featuresOf(o explore.Outcome) (all []feature) {
 		}
 	}
 	for _, f := range o.Faults {
-		if f.Biting > 0 {
+		if f.Biting > 0 { // the number of injections that had an effect
 			all = append(all, feature{"fault", f.Kind})
 		}
 	}
@@ -97,7 +98,8 @@ func (l *learned) expectedNovelty() float64 { return float64(l.singletons+1) / f
 
 func (q *Quiet) continues(l learned) bool { return q.limit == 0 || l.quietRuns() < q.limit }
 
-// Choose implements explore.Campaign.Choose: the scenarios that are not quiet take turns.
+// Choose implements explore.Campaign.Choose: the scenarios that are not quiet take turns. open has the sorted indexes
+// of the scenarios that may still run. It returns -1 if all of these are quiet.
 func (q *Quiet) Choose(open []int) int {
 	q.mu.Lock()
 	defer q.mu.Unlock()

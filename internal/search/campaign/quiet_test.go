@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// preferNovel returns how many of 3,000 runs each of ten scenarios gets. The last scenario reaches another call site in
-// every fifth run, up to a number of sites.
+// preferNovel returns how many of 3,000 runs Quiet.PreferNovel gives to each of ten scenarios. The last scenario
+// reaches a new call site in every fifth run, until it has reached as many as sites. A scenario ends ("is quiet") after
+// limit runs without anything new; with 0, it never ends.
 func preferNovel(limit, sites int) (runs [10]int) {
 	var (
 		scenarios []explore.Scenario

@@ -27,7 +27,8 @@ func RunWithDetector(ctx context.Context) error {
 	return err
 }
 
-// buildWithDetector returns the program as an open file without a name, so that nothing of it is left behind.
+// buildWithDetector builds windtunnel with -race, and returns the binary as an open file that is already deleted, so
+// that nothing is left behind.
 func buildWithDetector(ctx context.Context) (*os.File, error) {
 	folder, err := os.MkdirTemp("", "windtunnel-race")
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Result is a whole campaign.
+// Result is the result of a campaign: a search of several scenarios.
 type Result struct {
-	Base      uint64
+	Base      uint64 // the first seed of every scenario
 	Strategy  string
 	Took      time.Duration // real time of all runs, without shrinking
 	Scenarios []Scenario
@@ -19,7 +19,7 @@ type Result struct {
 	// Unreadable has an error for each kept failure file that could not be replayed. Its failure may still exist,
 	// so the campaign has failed.
 	Unreadable []error
-	Replays    account.Account // see findings.Replayed.Account
+	Replays    account.Account // the runs that were tried near the replays of kept failure files
 }
 
 // reports returns the reports of all scenarios.
@@ -49,7 +49,7 @@ func (r Result) Account() (sum account.Account) {
 // Scenario is the result of one scenario.
 type Scenario struct {
 	explore.Report
-	Demands  explore.Demands
+	Demands  explore.Demands // the coverage states and faults that some run must reach
 	Failures []Failure
 }
 
@@ -94,7 +94,7 @@ func (r Result) Failed() bool {
 	return failures > 0
 }
 
-// faults returns how many faults were injected, and how many of them had an effect.
+// faults returns how many faults were injected, and how many of them had an effect (Biting).
 func (s Scenario) faults() (injected, effective uint64) {
 	for _, f := range s.Faults {
 		injected, effective = injected+f.Injected, effective+f.Biting

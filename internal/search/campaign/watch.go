@@ -12,7 +12,7 @@ import (
 // Intervals between progress lines.
 const (
 	intervalOnTerminal = 200 * time.Millisecond // on a terminal, each line overwrites the last
-	intervalOfLines    = 15 * time.Second
+	intervalOfLines    = 15 * time.Second       // elsewhere, each line is printed on its own
 )
 
 const year = 365.25 * 24 * float64(time.Hour)
@@ -24,6 +24,7 @@ type Watch struct {
 	begun    time.Time
 	printed  time.Time // when the last line was printed
 
+	// named has the states that the scenarios must reach, and reached has the named states that runs have reached.
 	named, reached map[state]bool
 	failures       findings.ByCause[struct{}]
 	runs           int
@@ -34,7 +35,7 @@ type Watch struct {
 // state is a coverage state of a scenario.
 type state struct{ scenario, name string }
 
-// NewWatch starts at now. demands has the states that each scenario must reach.
+// NewWatch returns a Watch for a campaign that starts at now. demands has the states that each scenario must reach.
 func NewWatch(
 	out io.Writer, terminal bool, demands map[string]explore.Demands, now time.Time,
 ) *Watch {

@@ -65,7 +65,7 @@ func (c Clone) relative(path string) string {
 	return path
 }
 
-// mutant reads the mutant that the demo shows for a fault.
+// mutant reads the mutant that the demo shows for a Fault, which is one of the bugs that it can reintroduce.
 func (c Clone) mutant(f Fault) (mutate.Mutant, error) {
 	path := filepath.Join(c.root, mutantsFolder, f.Mutants[0].ID+".txtar")
 	text, err := os.ReadFile(path)
@@ -102,8 +102,8 @@ func (c Clone) build(ctx context.Context, overlay, folder, name string, flags ..
 	return p, nil
 }
 
-// buildShared compiles one player for all those faults whose mutants can be switched on at run time, and returns it by
-// mutant. Building takes longer than most searches.
+// buildShared compiles one binary for all faults whose mutants can be switched on at run time, because building takes
+// longer than most searches. It returns a player for each of these mutants, by its ID.
 func (c Clone) buildShared(ctx context.Context, faults []Fault, folder string) (map[string]player, error) {
 	var mutants []mutate.Mutant
 	for _, f := range faults {

@@ -9,8 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
-// Execute shows a fault, or "all", in the clone that contains the working directory. Terminal says whether out is a
-// terminal. Each error is an *exitcode.Error.
+// Execute runs the demo for one of its reintroduced bugs, named by fault, or for "all". It works in the clone of
+// windtunnel that contains the working directory. terminal says whether out is a terminal. Each error is an
+// *exitcode.Error.
 func Execute(ctx context.Context, fault string, out io.Writer, terminal bool) error {
 	faults, err := Select(fault)
 	if err != nil {

@@ -4,8 +4,8 @@
 // breaks, shrinks the failure, reports it, replays the failure file in another process, and runs the same seed and the
 // same choices on the untouched code. It fails if any of these steps does not have its expected result.
 //
-// The simulations run in the command of the folder player, with and without the mutant. Nothing in the
-// work tree changes, except for the folder out/demo, which git ignores.
+// The simulations run in a separate program, the player (see the folder player), built with and without the mutant.
+// Nothing in the work tree changes, except for the folder out/demo, which git ignores.
 //
 //simvet:outside it builds and runs programs
 package demo
@@ -64,11 +64,11 @@ type show struct {
 	Clone
 	screen    *Screen
 	scratch   string            // the temporary folder for built programs
-	shared    map[string]player // by mutant
-	untouched player            // zero until it is built
+	shared    map[string]player // binaries of the player command that have a mutant switched on, by mutant ID
+	untouched player            // the player without any mutant; zero until it is built
 }
 
-// files are the paths of what the demo of one fault writes.
+// files are the paths that the demo of one fault writes: its folder, the failure file and the HTML report.
 type files struct{ folder, failure, page string }
 
 // fault runs the demo of one fault.

@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// A fault here is one of the nine known bugs, F1 to F9, that the demo can reintroduce.
 func TestSelectIgnoresCaseAndListsTheFaults(t *testing.T) {
 	faults, err := Select("f5")
 	require.NoError(t, err)
@@ -85,6 +86,7 @@ func TestOnlyATerminalGetsEscapeSequences(t *testing.T) {
 	}
 }
 
+// The demo builds programs in a temporary folder, which it must remove.
 func TestAnInterruptedDemoLeavesNoPrograms(t *testing.T) {
 	clone, err := Open(".")
 	require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 // Fault is one of the nine bugs that the demo can reintroduce, with the invariant that catches it.
 type Fault struct {
 	Name     string // "F4"
-	Title    string // the original fault
+	Title    string // a description of the original bug
 	Analogue bool   // the original bug was a missing method, so the mutants only imitate its effect
 	Scenario string
 	// Mutants reintroduce the fault. The demo shows the first.
@@ -73,7 +73,8 @@ func Faults() []Fault {
 // dataRace is the Invariant of a mutant that only the race detector finds.
 const dataRace = "data race"
 
-// droppedLock returns F5 in its original form. It needs Linux and a C compiler, so "all" leaves it out.
+// droppedLock returns the fault F5 in its original form, a missing lock. The race detector that finds it needs Linux
+// and a C compiler, so Select("all") leaves it out.
 func droppedLock() Fault {
 	return Fault{
 		Name: "F5-lock", Title: "a reader of the CRDT did not take its lock",

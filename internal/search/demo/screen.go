@@ -29,7 +29,7 @@ const (
 	yellow = "33"
 )
 
-// Screen prints the demo in 80 columns. It is used by one goroutine.
+// Screen prints the demo, which consists of numbered steps, in 80 columns. It is used by one goroutine.
 type Screen struct {
 	Out      io.Writer
 	Terminal bool // Out is a terminal: progress rewrites its line
@@ -82,7 +82,8 @@ func (s *Screen) command(label, command string) {
 	s.line(indent + strings.Join(fold(command, s.width()-len(indent+` \`)), " \\\n"+indent+indent))
 }
 
-// report prints the summary of a failure, and highlights its first line and the lines with a mark.
+// report prints the summary of a failure. It highlights the first line, the event at which the failure shows (marked
+// "!"), and the choices that lead to it (marked ">").
 func (s *Screen) report(text string) {
 	for i, line := range strings.Split(strings.TrimSuffix(text, "\n"), "\n") {
 		style := plain

@@ -92,6 +92,7 @@ func (a Accepted) read(folder string, list yamlfile.Node) error {
 // acceptedKey matches the line above the entries of the list, and captures its key and its comment.
 var acceptedKey = regexp.MustCompile(`(?m)^(\x{feff}?accepted:)(?:[ \t]*\{\})?([ \t]+#[^\r\n]*)?[ \t]*\r?(?:\n|\z)`)
 
+// firstEntry captures the indentation of the first entry of the list.
 var firstEntry = regexp.MustCompile(`(?m)^( +)[^ #\r\n]`)
 
 // Accept adds a failure file to the list in its folder, whose other lines stay as they are. It returns the path of the
@@ -140,6 +141,7 @@ func withEntry(text []byte, entry string) []byte {
 	return slices.Concat(text[:at[0]], parts[1], parts[2], []byte(end), indent, []byte(entry+end), rest)
 }
 
+// plainText matches text that is a string in YAML without quotes.
 var plainText = regexp.MustCompile(`^[A-Za-z][\w ,.+/()-]{5,}[\w.)]$`)
 
 // yamlText formats text as a YAML string. It adds quotes unless the text certainly needs none.

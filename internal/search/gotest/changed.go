@@ -53,8 +53,8 @@ func listImports(
 	return graph, err
 }
 
-// changedFiles returns the root of the repository, and the files that differ from a commit, also those that git does
-// not know yet. Their names are relative to the root, with slashes.
+// changedFiles returns the root of the repository, and the files that differ from a commit, including untracked files.
+// Their names are relative to the root, with slashes.
 func changedFiles(ctx context.Context, folder, commit string) (root string, files []string, err error) {
 	git := func(folder string, args ...string) (string, error) {
 		command := exec.CommandContext(ctx, "git", args...)

@@ -98,11 +98,11 @@ var programRunners = []string{"os/exec", "plugin", "go/build", "github.com/windt
 
 // inputs describes the files of the repository on which the tests of a package may depend.
 type inputs struct {
-	all     bool
+	all     bool            // any file may matter
 	folders map[string]bool // the folders of the packages that the tests are built from
 	trees   []string        // Any file below these folders may be embedded or read.
-	files   map[string]bool
-	words   map[string]bool
+	files   map[string]bool // the source files that the tests are built from
+	words   map[string]bool // the pathWords of the string literals in these files
 }
 
 // inputsOf returns the files and folders on which a package's tests may depend.
@@ -145,7 +145,8 @@ func runsPrograms(imported string) bool {
 }
 
 // mayInclude reports whether the tests may depend on a file. Nothing shows which data files a program opens, so only Go
-// files and documentation can be ruled out: those that are neither built into the tests nor named in their source.
+// files and documentation can be ruled out, and only if they are neither built into the tests nor named in their
+// source.
 func (in inputs) mayInclude(file string) bool {
 	isAbove := func(tree string) bool { return tree == "." || strings.HasPrefix(file, tree+"/") }
 	switch {

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// changedModule has the path of this module, so that it can have a stand-in for sim/cluster.
+// changedModule is the path of the sample module. It equals windtunnel's own path, so that the sample can have a
+// stand-in for sim/cluster.
 const changedModule = "github.com/windtunnel/windtunnel"
 
 var changedSources = map[string]string{
@@ -32,6 +33,7 @@ var changedSources = map[string]string{
 	"up/x_test.go":           `package x; const program = "../somewhere"`,
 }
 
+// changedTests are the sample's packages that have tests.
 var changedTests = []string{"a", "b", "cluster", "embeds", "execs", "reads", "up"}
 
 // commitSample returns a repository with changedSources. Its path has a symbolic link.
@@ -57,6 +59,7 @@ func commitSample(t *testing.T) (folder string, o overlay.Overlay, packages []Pa
 	return folder, o, packages
 }
 
+// The table maps a changed file to the packages whose tests may use it, and so must be searched again.
 func TestAFileIsRuledOutOnlyIfNoTestCanUseIt(t *testing.T) {
 	folder, o, packages := commitSample(t)
 	graph, err := listImports(t.Context(), o, folder, nil, packages)

@@ -10,10 +10,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A delay of a goroutine is recorded as a choice. The choice with the key "stall g123 17" delays goroutine 123 at its
-// point 17, and its answer is the kind of the delay. The choice "pick g123 0" is the goroutine's scheduling rank. A
-// delay until a timer fires has a separate key, "stall g123.deadline 17", because shrinking would otherwise replace it
-// by a stall, which has a smaller answer.
+// A delay of a goroutine is recorded as a choice: a key, and a number that is called its answer. The choice with the
+// key "stall g123 17" delays goroutine 123 at its point 17, and its answer is the kind of the delay. The choice "pick
+// g123 0" is the goroutine's scheduling rank. A delay until a timer fires has a separate key, "stall g123.deadline 17",
+// because shrinking would otherwise replace it by a stall (a delay of a fixed length), which has a smaller answer.
 
 // deadlineSuffix follows the goroutine in the key of a delay until a timer fires.
 const deadlineSuffix = ".deadline"

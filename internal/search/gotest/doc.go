@@ -10,7 +10,7 @@
 //	search     takes all tests through these steps
 //
 // Each top-level test is a scenario of package explore. A run is a process of its own (package overlay), and its
-// choices are the delays of goroutines. So the simulator shrinks, stores and replays its failures.
+// choices are the delays of goroutines. So package explore shrinks, stores and replays these failures like any other.
 //
 // Not promised: that a test that passes under every schedule that was tried has no race.
 //

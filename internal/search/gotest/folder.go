@@ -25,8 +25,8 @@ func CheckFailures(folder string) error {
 	return nil
 }
 
-// FailureFolder returns the folder for the failure files of the package. For a package in the module cache, it is
-// below folder.
+// FailureFolder returns the folder for the failure files of the package. It is below the package's own folder or, for a
+// package in the module cache, below the given folder.
 func (p Package) FailureFolder(folder string) string {
 	if !p.Cached {
 		folder = p.Folder

@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// primitives are the name prefixes of the functions that implement an operation, so that a sleep must not be inserted
-// into them. They include the sockets of package net, which the simulation replaces.
+// primitives are the name prefixes of the functions that implement an operation such as a lock or a channel send. The
+// sleeps that reproduce a delay under plain go test must not be inserted into them. They include the sockets of package
+// net, which the simulation replaces.
 var primitives = []string{
 	"runtime.", "sync.", "sync/", "internal/", "syscall.", "time.", "context.", "net.", "os.(*File).",
 }
@@ -47,7 +48,7 @@ func (p Package) Site(stack []overlay.Frame) (operation string, at overlay.Frame
 // PlainLine returns the file whose text plain go test compiles for the frame of a simulated run, and the frame's line
 // in that text.
 func (p Package) PlainLine(at overlay.Frame) (file string, line int) {
-	if portable.On { // See PlainFiles.
+	if portable.On { // On macOS and Windows, plain runs use the overlay, too; see PlainFiles.
 		return cmp.Or(p.patched[filepath.FromSlash(at.File)], p.Compiled(at.File)), at.Line
 	}
 	return p.Compiled(at.File), p.unpatchedLine(Source{}, at)

@@ -42,7 +42,7 @@ type Package struct {
 
 	testFiles []string // the names of its files with tests
 
-	Vocabulary *message.Vocabulary // the words of Binary; nil before Build
+	Vocabulary *message.Vocabulary // the words in Binary, to tell fixed text in a message from values; nil before Build
 	Secrets    *redact.Secrets     // what reports must hide; nil if the search has neither servers nor secrets
 
 	// Main is the folder of the main module of the build. It is set if that module replaces the package's module.
@@ -144,8 +144,8 @@ func WithPoints(
 }
 
 // PlainFiles returns a new map with the files that a build for plain runs replaces. In the portable search (macOS and
-// Windows), plain runs need the overlay o, because its guard keeps tests away from real servers. Its other changes have
-// no effect in plain runs.
+// Windows), plain runs need the overlay o, because it has a check that keeps tests away from real servers. The
+// overlay's other changes have no effect in plain runs.
 func (p Package) PlainFiles(o overlay.Overlay) (map[string]string, error) {
 	files := map[string]string{}
 	if portable.On {

@@ -40,12 +40,14 @@ func TestSubtestPatternStaysAsTheUserWroteIt(t *testing.T) {
 	require.Equal(t, "^TestX$/a|^TestX$/b/c", PatternOf("TestX/a|b/c"))
 }
 
+// A package and its external _test package may both have a test with the same name.
 func TestANameOfTwoTestPackagesIsSelectedOnce(t *testing.T) {
 	listed := []string{"TestA", "TestB", "TestA"}
 	require.Equal(t, []string{"TestA", "TestB"}, Select("", listed))
 	require.Equal(t, []string{"TestA/x"}, Select("A/x", listed))
 }
 
+// Exactly turns a subtest's name into a pattern that matches only that name, and NameOf converts it back.
 func TestNameOfUndoesExactly(t *testing.T) {
 	for _, name := range []string{"a", "", `a(b|c)\.[$`, "^a#01"} {
 		test := "TestX/" + Exactly(name)

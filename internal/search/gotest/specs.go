@@ -7,8 +7,8 @@ import (
 	"unicode"
 )
 
-// The specs of Ginkgo are unknown to package testing. Here they get the names that they would have as subtests, and the
-// patterns for these names become flags of Ginkgo.
+// Package testing does not know the specs (test cases) of the Ginkgo framework. This file gives them the names that
+// they would have as subtests, and converts patterns for these names to flags of Ginkgo.
 
 func isGinkgo(importPath string) bool {
 	return strings.HasPrefix(importPath+"/", "github.com/onsi/ginkgo/v2/")
@@ -46,8 +46,8 @@ var (
 	specsRun      = regexp.MustCompile(`Ran (\d+) of \d+ Specs in `)
 )
 
-// CountSpecs returns how many specs the output of a test says were selected, and how many were not skipped. It is not
-// ok if the test is not a Ginkgo suite.
+// CountSpecs returns how many specs the output of a test says were selected, and how many were not skipped. ok is false
+// if the test is not a Ginkgo suite.
 func CountSpecs(output []byte) (selected, completed int, ok bool) {
 	count := func(in *regexp.Regexp) (n int) {
 		if found := in.FindSubmatch(output); found != nil {

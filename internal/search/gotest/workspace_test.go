@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// In a folder that belongs to no module, InWorkspace replaces "./..." by a pattern for each module of the Go workspace
+// below that folder. Otherwise it leaves the patterns unchanged.
 func TestAllPackagesOfAWorkspace(t *testing.T) {
 	workspace, all := []string{"/w/a", "/w/tools/b", "/other/c"}, []string{"./...", "example.com/x"}
 	require.Equal(t, []string{"./a/...", "./tools/b/...", "example.com/x"}, InWorkspace("/w", workspace, all))

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// atomics makes every method of the atomic types a point. These methods are short and many, so they are found by their
-// form.
+// atomics patches the source of the atomic types, so that each of their methods is a scheduling point. These methods
+// are short and many, so they are found by the text of their first line, and not listed in a patch.
 func atomics(text []byte) ([]byte, error) {
 	const file, methods = "sync/atomic/type.go", 43
 	lines, found := strings.SplitAfter(string(text), "\n"), 0
@@ -34,7 +34,8 @@ func innerAtomics(text []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, []byte("atomic."), []byte("seeded")), nil
 }
 
-// atomicPoint returns the statement that is the point of an operation on a variable, which is a pointer.
+// atomicPoint returns the statement that makes an atomic operation a scheduling point. variable is the name of the
+// pointer to the operand.
 func atomicPoint(operation, variable string) string {
 	hook := "seededWrites"
 	if strings.HasPrefix(operation, "Load") {
@@ -43,7 +44,7 @@ func atomicPoint(operation, variable string) string {
 	return hook + "(uintptr(unsafe.Pointer(" + variable + ")));"
 }
 
-// pointPrefix is what the names of atomicFunctions begin with.
+// pointPrefix begins the names of the wrappers that atomicFunctions generates.
 const pointPrefix = "Seeded"
 
 // atomicFunctions returns a source file for package atomic. For each function such as LoadInt32, the file has a wrapper

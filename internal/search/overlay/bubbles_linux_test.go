@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// A bubble is the isolated set of goroutines, with a fake clock, that testing/synctest creates.
 func TestBubblesAndParallelSubtestsPassUnderAnyDelays(t *testing.T) {
 	run := buildPrograms(t)
 	run.Test, run.Strategy = "^Test(Bubble|ParallelBubbles|ParallelSubtests)$", overlay.Strategy{Every: 4, Ranked: 8}
@@ -18,6 +19,8 @@ func TestBubblesAndParallelSubtestsPassUnderAnyDelays(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, result.Ran && result.Passed, "seed %d: %s", seed, result.Output)
 	}
+	// FirstModel and SecondModel select the earlier versions of the simulation with which stored failures are replayed.
+	// In the first, parallel subtests do not run in parallel.
 	run.SecondModel = true
 	for seed := range uint64(20) {
 		run.DelaySeed = seed

@@ -71,11 +71,11 @@ func withPoints(text []byte) []byte {
 	return text
 }
 
-// ForPackages returns the overlay with more files, in which functions of sync/atomic are points of the schedule: those
-// that the go command compiles for some packages, except in the standard library and the module cache. args are the
-// flags and patterns for go list in a folder; -test includes the tests. The files are written to scratch, and needed as
-// long as the overlay is. On Linux, the C code of these packages also gets virtual time. It refuses packages that
-// link a windtunnel library from before the last release.
+// ForPackages returns the overlay with more files, in which calls of sync/atomic's functions are points of the
+// schedule. These are the files that the go command compiles for some packages, except in the standard library and the
+// module cache. args are the flags and patterns for go list in a folder; -test includes the tests. The files are
+// written to scratch, and needed as long as the overlay is. On Linux, the C code of these packages also gets virtual
+// time. ForPackages refuses packages that link a windtunnel library from before the last release.
 func (o Overlay) ForPackages(ctx context.Context, folder, scratch string, args ...string) (Overlay, error) {
 	list := append([]string{"list", "-e", "-deps", "-json=" + listedFields}, args...)
 	packages, err := gotool.List[listedPackage](o.Command(ctx, folder, list...))

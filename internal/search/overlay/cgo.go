@@ -24,9 +24,10 @@ type listedPackage struct {
 
 const listedFields = "Dir,ImportPath,Name,Standard,DepOnly,GoFiles,CgoFiles,CgoLDFLAGS,Imports,Module"
 
-// importsOfCTime returns a file for each program and each test binary with C code outside of the standard library, by
-// its path. The file imports the package that gives this code virtual time; see _std/full/runtime/msan. That package
-// needs the dynamic loader, so nothing gets it if flags or a package ask for static linking.
+// importsOfCTime returns generated source files by their paths: one for each program and each test binary with C code
+// outside of the standard library. Each file imports runtime/msan, which the overlay replaces with a package that gives
+// C code virtual time; see _std/full/runtime/msan. That package needs the dynamic loader, so no file is returned if the
+// flags or a package ask for static linking.
 func (t Toolchain) importsOfCTime(packages []listedPackage, flags []string) map[string][]byte {
 	isStatic := regexp.MustCompile(`-static(-pie)?($|[^-])`).MatchString
 	files, usesC, names := map[string][]byte{}, map[string]bool{}, map[string]string{}

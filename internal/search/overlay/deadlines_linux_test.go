@@ -11,12 +11,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// A delay of the kind overlay.Deadline lasts until a timer fires that concerns the delayed goroutine. Each key is the
+// end of the name of a test in testdata/programs/deadlines_test.go.
 func TestDelayLastsUntilATimerOfItsGoroutine(t *testing.T) {
 	run := buildPrograms(t)
 	run.Describe = true
 	for test, want := range map[string]struct {
-		takes  string
-		length time.Duration // 0: the delay does not take place
+		takes  string        // how long the test's function timedStep takes with the delay
+		length time.Duration // the length that the run reports for the delay; 0: the delay does not take place
 	}{
 		"OfOwnTimer": {"2s", 2 * time.Second}, "OfParent": {"2s", 2 * time.Second},
 		"OfContext": {"2s", 2 * time.Second}, "OfNoTimer": {"0s", 0},

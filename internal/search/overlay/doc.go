@@ -14,9 +14,9 @@
 // atomics. The goroutine continues when no other can run. A Strategy draws delays from a seed.
 //
 // The folder _std has the Go files that are added to the standard library. The folder patches has the edits by which
-// existing files call them, grouped by purpose, each with its reason. Prepare finds the places by their text, and
-// refuses a toolchain in which one is not there exactly as often as expected. An edit may be for some releases of Go
-// only, and a release that the edits are not made for is refused.
+// existing files call them, grouped by purpose, each with its reason. Prepare finds the place of each edit by its
+// text, and refuses a toolchain in which that text does not occur exactly as often as expected. An edit may be for some
+// releases of Go only, and a release that the edits are not made for is refused.
 //
 // The package works on Linux, macOS and Windows, and depends on no other module. Off Linux, Start returns an error for
 // a test that starts a process, or that could reach a real server by C code or by system calls of its own.
@@ -33,8 +33,9 @@
 // The process that starts a run is its host. It writes the plan into shared memory (package shm). The runtime and
 // package testing append their records there, so the records survive a crash.
 //
-// A failure file counts points, and the standard library has other locks on each system. So the parts portable and
-// windows add the points that Linux has, and remove those that it lacks.
+// A failure file names each point by its number, but the standard library takes different locks on each system. So that
+// a file replays on all systems, the parts portable and windows add the points that only Linux has, and remove the
+// points that Linux lacks.
 //
 // # Changing the overlay
 //

@@ -12,7 +12,8 @@ import (
 // ownModule is the path of windtunnel's module.
 const ownModule = "github.com/windtunnel/windtunnel"
 
-// lastRelease is the version of the oldest library whose tests this command judges.
+// lastRelease is the version of windtunnel's last release. It is the oldest version of the library that tests may link
+// if this command is to run them.
 const lastRelease = "v0.0.0-20270105100752-cd3ad2087ff4"
 
 // lastReleaseFile is a file of package sim that the last release has added.
@@ -32,8 +33,8 @@ func checkLibrary(packages []listedPackage) error {
 }
 
 func (p listedPackage) isOldLibrary() bool {
-	// A folder has no version, so its contents decide. Only libraries that announce no protocol version have the
-	// package internal/program.
+	// A module that is replaced by a folder has no version, so its contents decide. The package internal/program exists
+	// only in libraries that are too old to announce a protocol version.
 	if p.ImportPath == ownModule+"/internal/program" ||
 		p.ImportPath == ownModule+"/sim" && !slices.Contains(p.GoFiles, lastReleaseFile) {
 		return true

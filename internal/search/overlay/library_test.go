@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The library is the version of windtunnel's packages that a user's test imports.
 func TestALibraryFromBeforeTheLastReleaseIsRefused(t *testing.T) {
 	const before, after = "v0.0.0-20270104120000-ce2618510000", "v0.0.0-20270106000000-0123456789ab"
 	version := func(v string) string { return fmt.Sprintf(`"Version": %q`, v) }
@@ -32,6 +33,7 @@ func TestALibraryFromBeforeTheLastReleaseIsRefused(t *testing.T) {
 	}
 }
 
+// A library in a local folder has no version. It is recognized by a file that the last release has added.
 func TestAFolderFromBeforeTheLastReleaseIsRefused(t *testing.T) {
 	require.FileExists(t, "../../../sim/"+lastReleaseFile)
 	folder := []listedPackage{{ImportPath: ownModule + "/sim", GoFiles: []string{"world.go"}}}

@@ -21,6 +21,8 @@ func pass(t *testing.T, run overlay.Run, test string) overlay.Result {
 	return result
 }
 
+// Each element of splits is for a write that is longer than a TCP segment, and 0 leaves that write whole. want has the
+// sizes of the reads.
 func TestLongTCPWritesAreSplitBetweenSegments(t *testing.T) {
 	run := buildPackage(t, "./machine")
 	run.Describe = true
@@ -57,7 +59,7 @@ func TestClockShiftMovesAllWallClocks(t *testing.T) {
 	require.False(t, pass(t, run, "TestReadsNoClock").ReadsClock)
 }
 
-func TestReadingProcInInitLeavesNoTrace(t *testing.T) {
+func TestReadingProcDuringInitializationDoesNotAffectTheRun(t *testing.T) {
 	run := buildPackage(t, "./machine")
 	run.Env = []string{"PROCESSES=001"}
 	few := pass(t, run, "TestAfterListing")
@@ -85,7 +87,7 @@ func TestOverdueTimersFire(t *testing.T) {
 	}
 }
 
-func TestRunsKnowAndReportTheirFolders(t *testing.T) {
+func TestRunsSeeTheirFolderAndReportUseOfTestdata(t *testing.T) {
 	run := buildPackage(t, "./machine")
 	require.Contains(t, string(pass(t, run, "TestFolder").Output), "observed: "+run.Folder+"\n")
 	for folder, want := range map[string]bool{

@@ -16,8 +16,8 @@ import (
 // typeArguments matches the type arguments of the function that begins a line, which a traceback leaves out.
 var typeArguments = regexp.MustCompile(`(?m)^([^\t\n[]*)\[[^\t\n]*\]`)
 
-// shareOperations makes a run without given delays keep its first operations in the log, because other runs of the test
-// may have their delays among these operations.
+// shareOperations tells a run without given delays, through the shared memory, to keep its first operations in the log.
+// Other runs of the test may have their delays among these operations.
 func (r Run) shareOperations(memory *os.File) error {
 	if !r.Operations || len(r.Delays) > 0 {
 		return nil
@@ -27,7 +27,8 @@ func (r Run) shareOperations(memory *os.File) error {
 	return binary.Write(io.NewOffsetWriter(memory, int64(unsafe.Offsetof(run.Operations))), binary.NativeEndian, counts)
 }
 
-// readOperations adds the log of operations to a result. Delays get the stacks of the log, which are seldom cut.
+// readOperations adds the log of operations to a result. The log has two rings: Early, until the first delay, and Late.
+// Delays get their stacks from the log, where stacks are seldom truncated.
 func readOperations(memory *os.File, result *Result) error {
 	var run *shm.Run
 	var counts [1]shm.OperationCounts
@@ -71,8 +72,9 @@ func readOperations(memory *os.File, result *Result) error {
 	return nil
 }
 
-// addPaths merges each entry with the action shm.NamesPaths into the other entries of its point, which get a new stack
-// that includes the paths. The new stacks are numbered from unused.
+// addPaths merges each entry with the action shm.NamesPaths, which has the paths of an operation on a file, into the
+// other entries of its point. These entries get a new stack that includes the paths. unused is the first free number
+// for a stack.
 func addPaths(result *Result, unused uint32) {
 	latest, numbers := map[uint32]shm.Operation{}, map[[2]uint32]uint32{} // by goroutine, and by stack and text
 	for i, o := range result.Operations {

@@ -28,8 +28,8 @@ type edit struct {
 	from, until int
 }
 
-// parsePatch reads edits. Each begins with the file's name, the number of places if there are several, and the releases
-// of Go that it is for if others need another edit:
+// parsePatch reads edits. Each edit has a header with the file's name, how often the old lines occur if more than once,
+// and the releases of Go that the edit is for if other releases need a different edit:
 //
 //	# why
 //	--- runtime/iface.go 2 from 1.25 until 1.26
@@ -142,7 +142,7 @@ func partsOf(goos string, isPortable bool) []string {
 	return nil
 }
 
-// editsOf returns the edits of some parts for a release.
+// editsOf returns the edits that some parts of the overlay (see partsOf) have for a release of Go.
 func editsOf(parts []string, release int) (all []edit, _ error) {
 	for _, part := range parts {
 		names, _ := fs.Glob(embedded, "patches/"+part+"/*.patch") // The pattern is valid.

@@ -66,8 +66,8 @@ func TestPatchesNameTheReleasesThatTheyAreFor(t *testing.T) {
 	}
 }
 
-// A new release of Go may move a place that a patch needs. Then this test says which, and the tests of windtunnel test,
-// which take minutes, need not run to find out.
+// A new release of Go may change lines that a patch replaces. This test then names them at once, whereas the end-to-end
+// tests of `windtunnel test` take minutes.
 func TestPatchesFitTheToolchain(t *testing.T) {
 	toolchain, err := FindToolchain(t.Context(), "testdata/programs")
 	require.NoError(t, err)
@@ -92,7 +92,7 @@ func TestPatchesFitTheToolchain(t *testing.T) {
 	require.False(t, o.Fresh, "the second call finds the files of the first")
 }
 
-func TestUnsupportedToolchainsAreRefusedWithThePlace(t *testing.T) {
+func TestUnsupportedToolchainsAreRefusedWithTheReason(t *testing.T) {
 	_, err := patched(fstest.MapFS{}, 26, partsOf("linux", false))
 	require.ErrorContains(t, err, "open ")
 	root := t.TempDir()

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
+// decodePoints converts the delays that a run has recorded in shared memory. The text of each record has the function
+// of the point on its first line, and then the stack.
 func decodePoints(points []shm.Point) []Taken {
 	taken := make([]Taken, len(points))
 	for i := range points {

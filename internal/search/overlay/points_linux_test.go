@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// withoutOwnPoint matches the functions that TestCallsEachOperation need not call.
+// withoutOwnPoint matches the functions whose points this file does not check, so that TestCallsEachOperation in
+// testdata/programs need not call them.
 var withoutOwnPoint = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The overlay generates their points, and counts them.
 	`sync/atomic\.(\w+|\(\*(Bool|Int32|Int64|Uint32|Uint64|Uintptr|Pointer\[T\])\)\.\w+)`,
@@ -92,8 +93,9 @@ func TestEachOperationIsAPoint(t *testing.T) {
 func TestTryLockFailsOnlyWhileACriticalSectionMayLast(t *testing.T) {
 	run := buildPrograms(t)
 	run.Test, run.Strategy = "^TestTriesLock$", overlay.Strategy{Every: 3}
-	failed := map[bool]int{} // by ThirdModel
+	failed := map[bool]int{} // runs in which TryLock has failed, by the value of ThirdModel
 	for run.DelaySeed = 1; run.DelaySeed <= 60; run.DelaySeed++ {
+		// ThirdModel replays failure files that were recorded before TryLock was a point.
 		for _, run.ThirdModel = range []bool{false, true} {
 			result := mustPass(t, run)
 			holds := slices.ContainsFunc(result.Delays, func(d overlay.Taken) bool { return d.Holds })

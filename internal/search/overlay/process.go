@@ -51,8 +51,8 @@ func (r Run) checkSockets() error {
 	return nil
 }
 
-// limit returns a context that ends when the process has used up its Timeout. With IgnoresLoad, it wraps r.Started to
-// begin metering the process.
+// limit returns a context that ends when the process has used up its Timeout. With IgnoresLoad, the time in which the
+// process waits for a core or a disk does not count: limit then wraps r.Started to start a meter that measures this.
 func (r *Run) limit(ctx context.Context, meter *group.Meter) (context.Context, context.CancelFunc) {
 	const minMetered = 250 * time.Millisecond // The kernel counts CPU time too coarsely for a shorter timeout.
 	timeout, started := cmp.Or(r.Timeout, defaultTimeout), r.Started

@@ -82,7 +82,8 @@ func TestRealSocketsReachChildrenAndNothingElse(t *testing.T) {
 	}
 }
 
-// A busy machine has the same effect: the output is not read within the time that Start waits for it.
+// Start waits only briefly for the end of a process's output. That wait can also expire on a busy machine, so it must
+// not fail the run.
 func TestARunPassesAlthoughAChildKeepsItsOutputOpen(t *testing.T) {
 	need.Program(t, "sleep")
 	run := overlay.Run{Binary: "/bin/sh", Timeout: time.Minute, Prepare: func(test *exec.Cmd) {

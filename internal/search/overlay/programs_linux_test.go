@@ -81,8 +81,8 @@ func TestGarbageCollectionTimingDoesNotChangeARun(t *testing.T) {
 	}
 }
 
-// Goroutines are numbered from the beginning of the test. What imported packages start before it changes no number, so
-// that a failure that was kept is still replayed.
+// Goroutines are numbered from the beginning of the test. Goroutines that imported packages start before it change no
+// number, so a stored failure is still replayed. The build tag earlier adds such initialisation.
 func TestDelaysApplyAfterOtherInitialisation(t *testing.T) {
 	run, changed := buildPrograms(t), buildPrograms(t, "earlier")
 	run.Test, run.Strategy = "^TestLosesUpdate$", overlay.Strategy{Every: 8, Ranked: 8}
@@ -110,7 +110,8 @@ func TestDelaysApplyAfterOtherInitialisation(t *testing.T) {
 	}
 }
 
-// Reports name lines, and sleeps are inserted into files, whatever GOFLAGS says.
+// Reports name source lines, and sleeps are inserted into source files. Both need full paths, even if GOFLAGS has
+// -trimpath.
 func TestStacksHaveFullFilePaths(t *testing.T) {
 	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -trimpath")
 	run := buildPrograms(t)
@@ -143,13 +144,15 @@ func TestRunsCanBeStartedAgain(t *testing.T) {
 
 // program is a test of testdata/programs, and what a run of it shows.
 type program struct {
+	// output and note are patterns for what a failing test prints, and for the run's only note. Without output, the
+	// test must pass.
 	test, output, note string
-	left               int
+	left               int  // the number of goroutines that the test leaves behind
 	outside            bool // connections to other processes are allowed
-	timed              bool // how long another process takes decides what the test does
+	timed              bool // runs may differ, because they depend on how long another process takes
 }
 
-// What benchmarks/fidelity.md says about programs and their limits.
+// documented has the programs that check what benchmarks/fidelity.md says about unmodified programs and their limits.
 var documented = []program{
 	{test: "TestSystemCallsOnConnection"},
 	{test: "TestSocketHasPortsOfItsOwn"},
@@ -230,7 +233,7 @@ func TestPrograms(t *testing.T) {
 	}
 }
 
-// Time passes no faster than it does for a server of another process.
+// While the test waits for a server in another process, virtual time passes no faster than real time.
 func TestVirtualTimeWaitsForAServerInAnotherProcess(t *testing.T) {
 	run := buildPrograms(t)
 	server, err := net.Listen("tcp", "127.0.0.1:0")
@@ -253,7 +256,7 @@ func TestVirtualTimeWaitsForAServerInAnotherProcess(t *testing.T) {
 }
 
 // A slow disk or a busy machine must not change the order of goroutines.
-func TestOthersRunOnlyDuringSystemCallsThatWait(t *testing.T) {
+func TestOtherGoroutinesRunOnlyDuringSystemCallsThatWait(t *testing.T) {
 	run := buildPrograms(t)
 	for test, waits := range map[string]bool{"TestSlowSystemCall": false, "TestSystemCallWaitsForGoroutine": true} {
 		run.Test = "^" + test + "$"

@@ -18,7 +18,7 @@ func (r Run) RedrawDelays(test *exec.Cmd) error {
 		unsafe.Offsetof(s.Every): r.Strategy.Every, unsafe.Offsetof(s.Early): r.Strategy.Early,
 		unsafe.Offsetof(s.Ranked): r.Strategy.Ranked, unsafe.Offsetof(s.Deadline): r.Strategy.Deadline,
 	} {
-		memory := test.ExtraFiles[sharedRunFile-3]
+		memory := test.ExtraFiles[sharedRunFile-3] // ExtraFiles begins with descriptor 3
 		if _, err := memory.WriteAt(binary.NativeEndian.AppendUint64(nil, value), int64(offset)); err != nil {
 			return err
 		}

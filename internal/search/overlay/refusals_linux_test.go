@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
+// zoneOf puts a folder in a zone, which says whether a run may change its files. In ZoneClosed, writes are refused.
 func zoneOf(zone shm.Zone, folder string) shm.Zones {
 	return shm.Zones(string(zone) + folder + string(shm.ZoneEnd))
 }
@@ -24,7 +25,8 @@ func TestARefusedFileWriteRecordsTheStackOfTheTest(t *testing.T) {
 	run, closed := buildPrograms(t), filepath.Join(t.TempDir(), "closed")
 	run.Env, run.View.Zones = []string{"CLOSED=" + closed}, zoneOf(shm.ZoneClosed, filepath.Dir(closed))
 	for _, test := range []string{"TestWritesClosedFile", "TestChildWritesClosedFile"} {
-		var memory *os.File // The result ends before the refusal, so this test reads all records itself.
+		// The run's shared memory; the result lacks the record of the refusal, so this test reads it there.
+		var memory *os.File
 		run.Prepare = func(command *exec.Cmd) {
 			var err error
 			memory, err = os.Open(fmt.Sprint("/proc/self/fd/", command.ExtraFiles[0].Fd()))

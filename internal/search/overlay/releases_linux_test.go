@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// The other tests of this package run again, and each supported release builds their programs.
+// This test runs the other tests of this package again for each supported release of Go, which then builds their
+// programs.
 func TestEachReleaseOfGo(t *testing.T) {
 	need.Full(t)
 	self, err := os.Executable()
@@ -24,7 +25,8 @@ func TestEachReleaseOfGo(t *testing.T) {
 			toolchain, err := overlay.FindToolchain(t.Context(), "testdata/programs")
 			require.NoError(t, err)
 			require.Equal(t, release, toolchain.Version)
-			// The type checker of this binary knows only the release that has built it.
+			// Skip the test that runs vet, because the type checker in this binary knows only the release that has
+			// built it.
 			out, err := exec.CommandContext(t.Context(), self, "-test.v", "-test.skip=PassesVet").CombinedOutput()
 			require.NoError(t, err, "%s", out)
 			require.Contains(t, string(out), "--- PASS: TestOneSeedGivesOneRun", "the tests have not run")

@@ -43,9 +43,9 @@ type Kind uint8
 const (
 	Yield    Kind = shm.Yield                 // until no other goroutine can run
 	MinStall Kind = shm.MinStall              // also while timers fire, for up to 78.125 µs of virtual time
-	MaxStall Kind = MinStall + shm.Stalls - 1 // the same for 5 ms; each kind is twice as long as the one before
-	// MaxLongStall is the same for 1.28 s. No seed draws a stall above MaxStall. Except on a node, the time of
-	// such a stall passes even if no timer fires.
+	MaxStall Kind = MinStall + shm.Stalls - 1 // like MinStall, for 5 ms; each kind doubles the previous one
+	// MaxLongStall is like MinStall, for up to 1.28 s. No seed draws a stall above MaxStall. Except on a node, the time
+	// of such a stall passes even if no timer fires.
 	MaxLongStall Kind = MaxStall + shm.LongStalls
 	// Deadline lasts until the earliest timer fires that concerns the goroutine and is due in 5 ms to 10 minutes: one
 	// that it or one of its three nearest ancestors has set, has selected on, or has consulted through a context. It
@@ -70,17 +70,17 @@ const MaxDelays = shm.MaxDelays
 // Run runs one test of a binary under one schedule.
 type Run struct {
 	Binary string // built with an Overlay
-	Folder string // the package's, where its tests expect to run
+	Folder string // the folder of the package, where its tests expect to run
 	Test   string // for -test.run
 	Args   []string
 	Env    []string // in addition to the environment of this process
 
 	Seed   uint64  // of the random numbers that the program draws
-	Delays []Delay // of this schedule
+	Delays []Delay // the delays that this schedule prescribes
 	// DelaySeed adds random delays, as Strategy says. Zero adds none.
 	DelaySeed uint64
 	Strategy  Strategy
-	// Targets add random delays at lines of source. Their type belongs to the windtunnel command.
+	// Targets add random delays at lines of source. Their type is internal to the windtunnel command.
 	Targets []shm.Target
 
 	// ClockShift is added to the wall clock, which otherwise begins at 10:17:36 UTC on 11 March 2026.
@@ -141,10 +141,10 @@ type Run struct {
 	Prepare func(test *exec.Cmd)
 	// Started is called with the process when there is one, unless it runs in a debugger. It may be nil.
 	Started func(*os.Process)
-	// Sharing lets runs share the initialization of the binary. Its type belongs to the windtunnel command.
+	// Sharing lets runs share the initialization of the binary. Its type is internal to the windtunnel command.
 	Sharing runserver.Options
-	// View says where the run finds its files, and Writes limits and records their changes, unless it is nil. Their
-	// types belong to the windtunnel command, too.
+	// View says where the run finds its files. Writes limits and records the changes to these files, unless it is nil.
+	// Both types are internal to the windtunnel command.
 	View   shm.View
 	Writes *writes.Monitor
 	// OutlastsRefusal keeps in the Result what the test has done after a refused write.
@@ -179,24 +179,23 @@ type Result struct {
 	// different the next time.
 	Blocked int
 	Delays  []Taken
-	Events  []Taken  // the points, of kind 0, if the run was described; at most 8192
+	Events  []Taken  // the points, each with Kind 0, if Run.Describe was set; at most 8192
 	Notes   []string // "refused tcp 192.0.2.1:80": what the test wanted from outside
 	// Sought has the first ports of localhost at which the test has looked for a server in vain. The Unix socket of
 	// Docker or PostgreSQL counts as its usual port.
 	Sought        []int
 	DockerCommand bool // the test has tried to run the command docker, docker-compose or podman
 	UsesEthernet  bool // a socket has had the address of the simulated eth0
-	// Visits has the first points in the code of Run.Module, and which goroutine has woken which. Its type belongs to
-	// the windtunnel command, and may change.
+	// Visits has the first points in the code of Run.Module, and which goroutine has woken which. Its type is internal
+	// to the windtunnel command, and may change.
 	Visits []shm.Visit
 	// Operations is what the goroutines did around the first delay and at the end, in the order in which it took place.
-	// Stacks has the Function and Stack for each number in it. Both belong to the windtunnel command, too.
+	// Stacks has the Function and Stack for each stack number in Operations. Both are internal, like Visits.
 	Operations []shm.Operation
 	Stacks     map[uint32]Taken
-	// Records has what the process has reported about its tests and its end. Its type belongs to the windtunnel
-	// command, too.
+	// Records has what the process has reported about its tests and its end. Its type is internal, like Visits.
 	Records records.Log
-	Sharing runserver.Report // Its type belongs to the windtunnel command, too.
+	Sharing runserver.Report // how the run has shared the initialization; its type is internal, too
 	// Covered has a 1 for each n with which the program has called runtime.SeededCover(n), also if it was killed.
 	Covered    []byte
 	ClockShift time.Duration // as in the Run
@@ -204,18 +203,18 @@ type Result struct {
 	Collected  bool          // Run.Collects has caused a garbage collection
 	LongWrites int           // the number of TCP writes that Run.Splits can split
 	ShortReads []ShortRead   // the first few of each process
-	// set by the caller, if it runs the test as one of several nodes
+	// The caller sets the next fields if it runs the test as one of several nodes.
 	Nodes  int     // number of nodes that the test has started
 	Faults []Fault // the faults of the nodes' machines and network, by time
 	Guests []Guest // the nodes that run installed servers
 	// Stuck says what the test of a cluster was waiting for, and for how long, if its wait was judged to be endless.
 	// If a cluster has timed out, it says what the nodes were doing.
 	Stuck string
-	// Trace has what happened between the nodes of a run that was described, and Choices what was not the default
-	// about their network, their disks and their faults.
+	// Trace has what happened between the nodes, if Run.Describe was set. Choices has the choices about their network,
+	// their disks and their faults that differ from the default.
 	Trace   []trace.Event
 	Choices []trace.Choice
-	// Assertions is set by whoever reads the reports of the program, in their order.
+	// Assertions has the program's reports of assertions, in their order. The caller sets it.
 	Assertions []Assertion
 	// Secrets has the values that a report of the run must hide. Whoever judges the run sets it; nil hides nothing.
 	Secrets *redact.Secrets
@@ -240,11 +239,11 @@ type Fault struct {
 	At      time.Duration
 	Text    string  // "its process is killed"
 	Effects uint64  // how much it affected; 0: it made no difference
-	Stack   []Frame // of the operation at which it happened, if it was one of a program
+	Stack   []Frame // the operation of a program at which it happened, if there is one
 	Lost    []Loss  // what a power cut has done to the disk
 }
 
-// Loss is something that a power cut has taken from a disk, or could not judge.
+// Loss is a change on a disk that a power cut has undone, or whose fate the simulation could not determine.
 type Loss struct {
 	What  string  // "the renaming of /new to /state"
 	Stack []Frame // of the program that did it, if the run was described

@@ -23,7 +23,8 @@ func (r Run) seeds() (start, late uint64) {
 	return r.Seed, 0
 }
 
-// shareVariable writes the environment variable that changes when the test begins.
+// shareVariable writes Sharing.Variable to the shared memory. It is an environment variable that the binary sets only
+// when the test begins, after its initialization.
 func (r Run) shareVariable(memory *os.File) error {
 	variable := r.Sharing.Variable
 	if variable == "" {
@@ -78,7 +79,7 @@ func (r Run) obstacle() string {
 }
 
 // serve executes the run on a run server. After an error, the caller must use a new process instead. serve refuses a
-// run with Describe, so that no report depends on a run server.
+// run that records the details for a report (Run.Describe), so that no report depends on a run server.
 func (r Run) serve(ctx context.Context) (result Result, _ error) {
 	if r.Sharing.Pool == nil || r.Sharing.NewProcess || r.obstacle() != "" ||
 		r.Describe || r.Operations || r.Prepare != nil || r.Started != nil || r.View.Temporary != "" {
@@ -129,7 +130,8 @@ func (r Run) observe(memory *os.File, process *os.ProcessState) error {
 	return nil
 }
 
-// sharingOf returns Result.Sharing.
+// sharingOf returns the value for Result.Sharing: what a run has shown about whether the runs of its test can share one
+// initialization of the binary, as they do on a run server.
 func (r Run) sharingOf(s shm.Results) runserver.Report {
 	return runserver.Report{
 		Shareable:      s.Start.Obstacle == shm.NoObstacle && r.obstacle() == "",

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// A real socket has no visible state between the steps of a call, so no delay may expose such a state in memory.
+// Calls on a real socket show no intermediate state, so a delay within a call on a simulated socket must not show any.
 func TestCallsOfSocketsAreAtomic(t *testing.T) {
 	run := buildPrograms(t)
 	run.Test, run.Strategy = "^TestSocketCallsAreAtomic$", overlay.Strategy{Every: 10, Early: 10, Ranked: 16}

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// Only the linker checks the names that packages share, and the stacks of nosplit functions.
+// The test links a binary, because only the linker checks the symbols that the patched packages share by go:linkname,
+// and the stack limits of nosplit functions.
 func TestATestLinksForEachSystemAndRelease(t *testing.T) {
 	need.Full(t)
 	folder := t.TempDir()

@@ -31,8 +31,8 @@ type Toolchain struct {
 	folder string // the folder in which FindToolchain asked the go command
 }
 
-// FindToolchain returns the toolchain that the go command uses in a folder. It is not the installed one if the module
-// there requires another.
+// FindToolchain returns the toolchain that the go command uses in a folder. It differs from the installed toolchain if
+// the module there requires another version.
 func FindToolchain(ctx context.Context, folder string) (Toolchain, error) {
 	out, err := gotool.Output(gotool.Command(ctx, folder,
 		"env", "-json", "GOROOT", "GOVERSION", "GOOS", "GOARCH", "GOMODCACHE", "GOFLAGS"))
@@ -78,7 +78,8 @@ func isBelow(path, folder string) bool {
 type Overlay struct {
 	Toolchain Toolchain
 	File      string // the argument of -overlay
-	// Fresh reports that no earlier call has prepared it: the next build compiles the standard library.
+	// Fresh reports that no earlier call of Prepare has written this overlay, so the next build compiles the standard
+	// library.
 	Fresh bool
 }
 
@@ -123,7 +124,8 @@ func Prepare(t Toolchain, cache string) (Overlay, error) {
 	return o, err
 }
 
-// writeOverlay writes the files to a draft of a folder, adds them to replace, and writes that as the overlay file.
+// writeOverlay writes the patched files to draft, a temporary folder that is later renamed to folder. It adds their
+// final paths to replace, and writes replace as the overlay file.
 func writeOverlay(draft, folder, library string, files map[string][]byte, replace map[string]string) error {
 	if err := os.Mkdir(draft, 0o700); err != nil {
 		return err
@@ -185,7 +187,8 @@ func copyFile(from, to string) error {
 func (o Overlay) Command(ctx context.Context, folder string, args ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, filepath.Join(o.Toolchain.Root, "bin", "go"), args...)
 	command.Dir = folder
-	// Environ sets PWD, by which the go command names files as the overlay does, also below a symbolic link.
+	// Environ sets PWD to the folder. The go command then uses the same file paths as the overlay, even if the folder
+	// is reached through a symbolic link.
 	command.Env = append(command.Environ(), "GOROOT="+o.Toolchain.Root, "GOTOOLCHAIN=local")
 	if o.Toolchain.Flags != "" {
 		command.Env = append(command.Env, o.defaultsIn(folder).Variable())

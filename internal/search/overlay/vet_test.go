@@ -18,7 +18,8 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// The go command ignores the folder _std, so this test does for it what go vet does. It compiles nothing.
+// The folder _std has the files that the overlay adds to the standard library. go vet ignores that folder, so this test
+// runs vet's analyzers on the patched library. It compiles nothing.
 func TestOverlayPassesVet(t *testing.T) {
 	toolchain, err := FindToolchain(t.Context(), ".")
 	require.NoError(t, err)

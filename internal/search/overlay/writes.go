@@ -14,7 +14,8 @@ func readRecords(memory *os.File) (records.Log, error) {
 	return records.Read(memory, int64(unsafe.Offsetof(run.Records)))
 }
 
-// reportGuarded passes on to r.Writes what the overlay's guard against file writes has recorded.
+// reportGuarded tells the monitor r.Writes which files the test has changed, and which writes were refused. The
+// overlay's guard, which limits where a test may write, has recorded both in log.
 func (r Run) reportGuarded(log records.Log) {
 	if r.flags()&shm.FlagGuardsFiles == 0 {
 		return
@@ -33,21 +34,24 @@ func (r Run) reportGuarded(log records.Log) {
 	}
 }
 
-// EndsAtRefusal reports whether the run has had a refused write, at which its result ends.
+// EndsAtRefusal reports whether a write to a file was refused in the run, and the result must therefore leave out all
+// that has happened since.
 func (r Run) EndsAtRefusal() bool { return !r.OutlastsRefusal && r.Writes.IsRefused() }
 
-// watchRefusal returns a function that makes a result end at the run's first refused write, if it has had one. What the
-// test has done afterwards may follow from the refusal.
+// watchRefusal returns a function that cuts a result off at the run's first refused write, if there was one. Anything
+// that the test has done afterwards, including a failure, may be caused by the refusal.
 func (r Run) watchRefusal(memory *os.File) (endAtRefusal func(*Result)) {
 	var before records.Log
 	r.Writes.AtRefusal(func() {
 		before, _ = readRecords(memory) // If the records cannot be read, assume no earlier failure.
+		// Ask the process to record the stacks of its next system calls, to find the write. An error loses only these
+		// stacks.
 		returns := binary.NativeEndian.AppendUint64(nil, shm.RefusedReturns)
-		_, _ = memory.WriteAt(returns, int64(unsafe.Offsetof(shm.Schedule{}.Refused))) // Only the stacks depend on it.
+		_, _ = memory.WriteAt(returns, int64(unsafe.Offsetof(shm.Schedule{}.Refused)))
 	})
 	return func(result *Result) {
 		if r.EndsAtRefusal() {
-			// To name the line of the refused write.
+			// Keep the records of refusals, so that the report can name the line of the refused write.
 			before.Entries = append(before.Entries, result.Records.All(records.Refused)...)
 			result.Records, result.Left = before, 0
 			result.Passed, result.TimedOut, result.Exhausted, result.Spinning = false, false, false, false

@@ -11,11 +11,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// This file accounts for the runs in reused clusters, and for the runs that confirm their failures. The search engine
-// counts the random runs that have clusters of their own, and any runs that this package reports to it.
+// This file counts the runs in reused clusters (one start of the service serves many runs), and the runs that confirm
+// their failures. The search engine counts the random runs that have clusters of their own, and any runs that this
+// package reports to it.
 
-// runCounter is a nodes.Tap that wraps the tap that decides what a cluster runs. It sees each run begin and end,
-// however the inner tap judges the run.
+// runCounter wraps the nodes.Tap that responds to the requests of the driver, the program in the cluster that sends a
+// group's requests. So it sees each run begin and end, however the inner tap judges the run.
 type runCounter struct {
 	nodes.Tap
 	cluster *reusedCluster
@@ -26,6 +27,7 @@ func (c runCounter) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 	switch r.Action {
 	case control.JudgeOrder:
 		g.runs.running = false
+		// A random run that is reported to the search engine is counted there.
 		if c.cluster.how != journey.RandomGroups || !g.noteScreened(r.Judgement) {
 			g.runs.add(r.Judgement)
 		}
@@ -93,7 +95,8 @@ func (r *groupRuns) take(key string) int {
 	return before - len(r.failing)
 }
 
-// discard sets the passes aside, because their group begins again. The failures stay until a control decides them.
+// discard sets the passed runs aside, because the search of their group begins again. The failing runs stay until a
+// control run decides them.
 func (r *groupRuns) discard() {
 	r.account.SetAside(account.Discarded, r.account.Passed)
 	r.account.Passed = 0

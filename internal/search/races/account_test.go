@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// permissiveTap lets every run begin.
+// permissiveTap grants every request of the test to the host, and so lets every run begin.
 type permissiveTap struct{ nodes.Tap }
 
 func (permissiveTap) Serve(_ *eventqueue.Queue, _ control.Request, respond func(control.Reply)) bool {
@@ -29,11 +29,13 @@ func (permissiveTap) Serve(_ *eventqueue.Queue, _ control.Request, respond func(
 	return true
 }
 
+// clusterOf returns a shared cluster that runs only the given group.
 func clusterOf(g *groupSearch) *reusedCluster {
 	e := &enumerator{suite: &suite{}, Enumeration: search.Enumeration{Seeds: 1000}}
 	return &reusedCluster{enumerator: e, members: batch{g}, tap: permissiveTap{}, until: time.Now().Add(time.Hour)}
 }
 
+// ask sends a request to the host as the test would, so that the run is counted.
 func (c *reusedCluster) ask(action control.Action, j control.Judgement) {
 	runCounter{c.tap, c}.Serve(nil, control.Request{Action: action, Judgement: j}, func(control.Reply) {})
 }
@@ -41,6 +43,7 @@ func (c *reusedCluster) ask(action control.Action, j control.Judgement) {
 // passes and fails are placeholders for the two outcomes for which a run is not set aside.
 const passes, fails account.Reason = "passes", "fails"
 
+// runEnd is a way to end a run, and how the account must count that run.
 type runEnd struct {
 	end  func(*reusedCluster)
 	want account.Reason
@@ -89,8 +92,9 @@ func TestTheAccountCountsEachWayARunCanEnd(t *testing.T) {
 	}
 }
 
-// accountsOfRuns returns the expected and the actual account of a group whose runs end as given. decided is the verdict
-// of the control runs on its failures.
+// accountsOfRuns returns the expected and the actual account of a group whose runs end as given. If isolated is set,
+// the group then starts again with more isolation, which discards its passes. decided is the verdict of the control
+// runs on its failures.
 func accountsOfRuns(ends []runEnd, isolated bool, decided account.Reason) (want, got account.Account) {
 	g := searchOf("a,a")
 	expect := func(end account.Reason) {
@@ -179,6 +183,7 @@ func TestOutgoingCallsUnderFaultsAreReportedAsNotChecked(t *testing.T) {
 	require.Equal(t, "lost or repeated calls to a.test after a fault", gaps[1].What)
 }
 
+// A probe is a run that tries made-up variants of a step's request, one at a time.
 func TestAProbeThatEndsEarlyIsSetAsideAndNamed(t *testing.T) {
 	var crashed, skipped run.Result
 	crashed.Failure, skipped.Skipped = &explore.Failure{Key: "panic"}, []verdict.Skip{{Reason: "no login"}}
@@ -195,6 +200,7 @@ func TestAProbeThatEndsEarlyIsSetAsideAndNamed(t *testing.T) {
 	require.NotEmpty(t, accountOfProbe("bid", crashed, nil).Doubts())
 }
 
+// MailTLS says that the fake mail servers offer TLS. A replay must use the setting that its failure file has recorded.
 func TestAReplayHasMailTLSOnlyIfItsFileHadIt(t *testing.T) {
 	s := &suite{spec: journey.Spec{Settings: journey.Settings{MailTLS: true}}}
 	require.NoError(t, s.writeSpecs(t.TempDir()))

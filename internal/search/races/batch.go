@@ -31,7 +31,7 @@ type groupSearch struct {
 	confirmed map[string]explore.Found // the group's findings, by key
 	problem   string                   // why the group's cluster has ended early
 	runs      groupRuns
-	earlier   []orders.Suspect // the suspects from before the group was isolated
+	earlier   []orders.Suspect // the orders with unconfirmed findings from before the group was isolated
 	// locksSession says that the group's requests run one after the other only because they share a session.
 	locksSession bool
 
@@ -52,7 +52,8 @@ func newGroupSearch(g journey.Group, t run.Test, settings journey.Settings) *gro
 }
 
 // isTrusted reports whether the results so far are valid. A counter in the service's memory looks random within a
-// reused cluster, so new clusters must confirm each column that has looked random.
+// reused cluster, so each column that has looked random must be in random, the columns that new clusters have confirmed
+// as random.
 func (g *groupSearch) isTrusted(random []string) bool {
 	return g.isolation == alone || !g.Tainted && isSubset(g.Random, random)
 }
@@ -81,10 +82,12 @@ func (g *groupSearch) claim() orders.Bound {
 // maxBatch bounds the groups of a batch, so that a step's unpromising groups do not delay another step's best groups.
 const maxBatch = 10
 
-// A batch has groups with the same first step, whose preparations differ only in their Needs.
+// A batch has groups with the same first step. The requests that are sent before these groups differ only in
+// Group.Needs, the further steps on which a group's last step depends.
 type batch []*groupSearch
 
-// batches divides the wanted groups. The likeliest batches come first.
+// batches divides the wanted groups into batches. It keeps the order of searches, so the batches that most likely have
+// a race come first.
 func batches(searches []*groupSearch, isWanted func(*groupSearch) bool) (all []batch) {
 	for _, g := range searches {
 		at := slices.IndexFunc(all, func(b batch) bool {

@@ -12,11 +12,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// searchOf returns the search of a group. name lists the group's steps, separated by commas, and needs has the steps
+// that must run before them.
 func searchOf(name string, needs ...string) *groupSearch {
 	g := journey.Group{Steps: strings.Split(name, ","), Needs: needs}
 	return newGroupSearch(g, run.Test{}, journey.Settings{Orders: 1})
 }
 
+// Groups of a batch run one after another in one cluster; sharers returns those groups. isolate takes a group's
+// position in that cluster: a later group then runs first, and the first group runs alone.
 func TestAGroupAffectedByClusterReuseGetsMoreIsolationEachTime(t *testing.T) {
 	ac, bb, ab, aa := searchOf("a,c", "b"), searchOf("b,b"), searchOf("a,b"), searchOf("a,a")
 	first := func() batch { return batches([]*groupSearch{ac, bb, ab, aa}, (*groupSearch).HasMore)[0].sharers() }
@@ -27,6 +31,8 @@ func TestAGroupAffectedByClusterReuseGetsMoreIsolationEachTime(t *testing.T) {
 	require.Equal(t, batch{ac}, first())
 }
 
+// A column that has seemed random in a shared cluster is trusted only after a group with its own clusters has found it
+// random too.
 func TestOnlyNewClustersShowThatAColumnIsRandom(t *testing.T) {
 	e, first, second := &enumerator{suite: &suite{}}, searchOf("a,a"), searchOf("a,b")
 	second.Random = []string{"visits.port"}
@@ -36,6 +42,8 @@ func TestOnlyNewClustersShowThatAColumnIsRandom(t *testing.T) {
 	require.True(t, e.trusts(second))
 }
 
+// noteScreened records the judgement of a run with random delays. A group gets only a part of its 50 such runs, unless
+// one of them has an unknown failure.
 func TestANewFindingInASharedClusterTriggersAllRandomRuns(t *testing.T) {
 	g := searchOf("a,a")
 	require.Zero(t, g.runsLeft(50), "its requests share no data")

@@ -28,7 +28,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// ErrNoSuchData says that a value of --ignore matches nothing. That shows only when the service runs.
+// ErrNoSuchData says that a value of --ignore matches nothing. That can be detected only once the service runs.
 var ErrNoSuchData = errors.New("matches no table, column or host of --node")
 
 // NoDatabaseError says that --with names no database of the service that the search can compare.
@@ -163,7 +163,8 @@ func (s *suite) Open(ctx context.Context, b *search.Build, file explore.File) er
 	return nil
 }
 
-// buildService reads the journeys, and builds the driver and the service. The driver is the only package of the search.
+// buildService reads the journeys, and builds the service and the driver, the program that sends the requests. The
+// search sees the driver as its only test package.
 func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 	if s.spec.Servers, err = b.Config().With.ServiceServers(); err != nil {
 		return err
@@ -216,7 +217,8 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 	return workspace.BuildDriver(ctx, library, b.Packages[0].Binary)
 }
 
-// writeSpecs writes the spec for each result of settingsOf.
+// writeSpecs writes the driver's input, the spec, in two variants: with and without TLS on the fake mail servers. A
+// replay needs the variant with which it was recorded; see settingsOf.
 func (s *suite) writeSpecs(folder string) error {
 	s.specFiles = map[bool]string{false: filepath.Join(folder, "journey.json"), true: filepath.Join(folder, "tls.json")}
 	for mailTLS, path := range s.specFiles {
@@ -245,7 +247,8 @@ func goPackages(settings journey.Settings) (first string, packages []string, err
 	return cmp.Or(first, search.WorkingFolder()), packages, nil
 }
 
-// withKeptGroups adds the groups of failure files. They are regression tests, also if a fix has changed the plan.
+// withKeptGroups adds the groups of existing failure files. They are regression tests, so they are searched even if,
+// after a fix, the journeys do not yield these groups any more.
 func (s *suite) withKeptGroups(b *search.Build, groups []journey.Group) []journey.Group {
 	p := b.Packages[0]
 	for _, folder := range []string{p.FailureFolder(search.WorkingFolder()), b.Config().Folder} {
@@ -294,6 +297,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	for _, warning := range r.PollingWarnings() {
 		fmt.Fprintln(b.Config().Out, "warning:", warning)
 	}
+	// The driver records a mark at the end of each step, and of each phase before the first step.
 	var marks []journey.Mark
 	for _, entry := range r.Records.All(records.Mark) {
 		mark := journey.Mark{At: entry.At}
@@ -315,7 +319,8 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	default:
 		return nil, fmt.Errorf("it ends early:\n%s", gotest.LastLines(string(r.Output), 10))
 	}
-	if until <= marks[len(marks)-2].At && !s.spec.HasSQLite() { // The query of a mark was not recorded.
+	// The recorded traffic lacks the driver's query for a mark.
+	if until <= marks[len(marks)-2].At && !s.spec.HasSQLite() {
 		return nil, errors.New("it has more than 64 MiB of database traffic: split it into workflows")
 	}
 	s.noteOverlap(r)
@@ -344,7 +349,8 @@ func (s *suite) describeFailure(r run.Result) string {
 	return r.Failure.Message
 }
 
-// noteOverlap reads from a journey that was sent once whether the service handles two requests at the same time.
+// noteOverlap finds out whether the service handles two requests at the same time. To probe that, the driver has paused
+// the database, sent two requests, and resumed the database.
 func (s *suite) noteOverlap(r run.Result) {
 	for _, probe := range r.Records.All(records.Resumed) {
 		waiting := waitingConnections(r.Guests, probe.At)
@@ -355,7 +361,8 @@ func (s *suite) noteOverlap(r run.Result) {
 	}
 }
 
-// waitingConnections returns the number of connections that a database serves right after a pause.
+// waitingConnections returns the number of connections that a database serves right after it is resumed. These
+// connections have waited during its pause.
 func waitingConnections(guests []overlay.Guest, resumed time.Duration) (most int) {
 	// The window includes a connection that was already being opened, which needs one round trip of 2 ms. It excludes a
 	// connection that is opened only after a reply, which needs two.

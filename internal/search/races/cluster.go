@@ -20,14 +20,15 @@ const (
 	maxClusterAge  = 3 * time.Minute // the virtual time after which a cluster begins no further group
 )
 
-// reusedCluster is one start of the service for many runs of some groups. It is their run.Harness.
+// reusedCluster is one start of the service under test, which many runs of several groups share. It is their
+// run.Harness.
 type reusedCluster struct {
 	*enumerator
-	members batch
-	current int // the index of the latest member (a group of this cluster) that has begun
-	until   time.Time
-	how     journey.Ordering
-	tap     nodes.Tap // decides what the driver runs
+	members batch            // the groups of this cluster, in the order in which they run
+	current int              // the index of the latest member (a group of this cluster) that has begun
+	until   time.Time        // the real time after which no further group begins
+	how     journey.Ordering // how the driver, the test that sends the requests, orders them
+	tap     nodes.Tap        // decides what the driver runs
 }
 
 func (e *enumerator) newCluster(b batch, how journey.Ordering) *reusedCluster {
@@ -35,7 +36,7 @@ func (e *enumerator) newCluster(b batch, how journey.Ordering) *reusedCluster {
 	return &reusedCluster{enumerator: e, members: b.sharers(), how: how, until: time.Now().Add(limit)}
 }
 
-// run returns an error if the cluster has ended before its tap has ended it.
+// run runs the cluster. It returns an error if the cluster has ended early: before the tap has told the driver to stop.
 func (c *reusedCluster) run(ctx context.Context, o run.Options) (run.Result, error) {
 	t := c.members[0].test
 	t.Harness, t.MaxSteps, t.Timeout = c, 0, t.Timeout+maxClusterTime
@@ -82,7 +83,8 @@ func (c *reusedCluster) Start(ctx context.Context, _ run.Test, p overlay.Run, o 
 	return c.start(ctx, c.members[0].test, p, o, c.how, runCounter{c.tap, c})
 }
 
-// sequence returns the members as groups of a sequencer.
+// sequence returns the members in the form that package sequencer runs. Each member continues while its results are
+// trusted, and while it has orders and time left in this round (see enumerator).
 func (c *reusedCluster) sequence() (groups []sequencer.Group) {
 	for i, g := range c.members {
 		var began time.Time
@@ -104,7 +106,8 @@ func (c *reusedCluster) sequence() (groups []sequencer.Group) {
 	return groups
 }
 
-// begins decides whether a member runs. The current member begins again if the driver has restarted the service.
+// begins decides whether the member with the index number runs. age is the virtual time since the service was ready.
+// The current member begins again if the driver has restarted the service.
 func (c *reusedCluster) begins(number int, age time.Duration) bool {
 	if number > c.current && (number == len(c.members) || age > maxClusterAge || time.Now().After(c.until) ||
 		!c.trusts(c.members[c.current])) {

@@ -58,15 +58,17 @@ func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, ef
 	plan := j.Plan(effects, s.spec.Settings, selected)
 	plan.Groups = plan.WithoutDependent(selected, probe)
 	plan.Groups = s.withDerived(plan, selected, probe)
+	// A twin is a copy of a group that sends its second request from a second browser session.
 	works := func(twin journey.Group) bool {
 		return slices.ContainsFunc(probe([]journey.Group{twin}), func(p journey.Probe) bool { return p.Works })
 	}
-	all.add(j, plan, selected, works, s.oneAtATime != "") // The requests of one session may never overlap.
+	// The service may serialize the requests of one session. If it does, the twins come first.
+	all.add(j, plan, selected, works, s.oneAtATime != "")
 	s.incidental = append(s.incidental, plan.Incidental...)
 	return plan.Writers
 }
 
-// slowJourney is the real time of a journey above which each probe prints a line, so that the wait is not silent.
+// slowJourney is the real duration of a journey above which each probe prints a line, so that the wait is not silent.
 const slowJourney = 10 * time.Second
 
 // probe sends candidates to the service. If a candidate ends the run, that candidate and all later candidates have no
@@ -91,8 +93,9 @@ func (s *suite) probe(ctx context.Context, b *search.Build, candidates []journey
 	return probes
 }
 
-// accountOfProbe counts the run that has tried the variants of a step, unless it has passed. Such a run sends made-up
-// requests one at a time, so its failure is no race. But it may still be a bug of the service.
+// accountOfProbe returns the account of a run that has probed the variants of a step. A run that has passed is not
+// counted. A probe sends made-up requests one at a time, so its failure is no race, but it may still be a bug of the
+// service.
 func accountOfProbe(step string, r run.Result, err error) account.Account {
 	var cause string
 	switch {

@@ -1,14 +1,15 @@
 // Package races is `windtunnel races`: a search.Suite whose tests are groups of requests to a web service. Package
 // journey plans the groups, the program in the folder driver sends them, and package workspace reads their files.
 //
-// A group is a few steps of a journey that are sent at once. It passes if some serial order has the same data. It
+// A group is a few requests of a journey that are sent at once. It passes if some serial order leaves the same data. It
 // runs in each distinct order of its statements (packages orders, sequencer and footprint), and under random delays.
 //
 // # Steps
 //
-// A statement is normally one step. If another request writes or locks a table of a write outside a transaction, the
-// commit of that write is a step of its own. If the requests share data and store times, the beginning of each request
-// and transaction is a step, too, because a request that reads the clock first may write last.
+// An order is a sequence of steps, and a statement is normally one step. The commit of a write outside a transaction is
+// a step of its own if another request writes or locks the same table. If the requests share data and store timestamps,
+// the beginning of each request and transaction is a step, too, because a request that reads the clock first may write
+// last.
 //
 // # Shared clusters
 //
@@ -20,8 +21,8 @@
 //   - A column may differ between serial runs only if it has also differed between new clusters.
 //
 // If a check fails, the group begins again with more isolation (batch.go). A warm cache can pass these checks. So a
-// group does not claim all orders if a step has read less when the journey repeated it, or if the first conflicting
-// statement of a request differs between two orders.
+// group does not report that all its orders were run if a request has read less when the journey repeated it, or if the
+// first conflicting statement of a request differs between two orders.
 //
 // An order that fails is reported only if it fails again in a new cluster, against serial runs in new clusters.
 //

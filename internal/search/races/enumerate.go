@@ -18,6 +18,7 @@ import (
 // orders even if its share of the time is used up.
 const firstRound, laterRounds, shortRound = 24, 150, 6
 
+// hasOrders reports whether the orders of a group are enumerated. Otherwise the group has only random runs.
 func (s *suite) hasOrders(g journey.Group) bool {
 	return s.spec.Settings.Orders > 0 && !s.unseen && !g.Retries()
 }
@@ -31,7 +32,7 @@ type enumerator struct {
 	*suite
 	search.Enumeration
 	most  int           // the most orders that a group gets in this round
-	share time.Duration // the time of a group in this round; the round may take half of what is left
+	share time.Duration // the time that each group gets in this round; the round may take half of the remaining time
 }
 
 // Enumerate implements search.Suite.
@@ -53,11 +54,12 @@ func (s *suite) Enumerate(ctx context.Context, tests []run.Test, config search.E
 		e.most = laterRounds
 	}
 	e.noteSessionLocks()
-	e.runBatches(ctx, e.needsScreening, e.screen)
+	e.runBatches(ctx, e.needsScreening, e.screen) // Groups whose orders have all run now get their random runs.
 }
 
-// noteSessionLocks finds the groups whose requests overlap only if they come from two browsers. That shows that the
-// service locks the session but has enough workers, so the random runs of these groups count.
+// noteSessionLocks finds the groups whose requests overlap only if they come from two browsers, as they do in the
+// group's twin. That shows that the service locks the session but has enough workers, so the random runs of these
+// groups count.
 func (e *enumerator) noteSessionLocks() {
 	for _, g := range e.searches {
 		hasMet := func(twin *groupSearch) bool { return twin.group.IsTwinOf(g.group) && twin.Distinct() > 0 }
@@ -84,7 +86,8 @@ func (e *enumerator) runBatches(
 	return len(round) > 0 && hasTime()
 }
 
-// runOrders starts one cluster for the orders of the first groups of a batch.
+// runOrders starts one cluster, and runs the orders of the first groups of a batch in it. It returns the groups that
+// still need a cluster.
 func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 	c := e.newCluster(b, journey.ManyGroups)
 	if b[0].isolation == alone {
@@ -120,6 +123,7 @@ func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 	return append(rest, b[c.current+1:]...)
 }
 
+// ordersOf summarizes the orders that a group has run, for the report.
 func (e *enumerator) ordersOf(g *groupSearch) search.Orders {
 	return search.Orders{
 		Count: g.Distinct(), All: g.claim() == "", Bound: string(g.claim()), Suspected: g.suspected,
@@ -128,7 +132,8 @@ func (e *enumerator) ordersOf(g *groupSearch) search.Orders {
 	}
 }
 
-// trusts reports whether the results of a group stand. If the group had clusters of its own, trusts also notes
+// trusts reports whether the results of a group are valid. A database column that looks random in a reused cluster may
+// only be a counter, so it must also be random in new clusters. If the group had clusters of its own, trusts notes
 // which columns were random there.
 func (e *enumerator) trusts(g *groupSearch) bool {
 	e.mu.Lock()
@@ -157,7 +162,7 @@ func (g *groupSearch) confirm(try func(explore.Choices) (*explore.Found, bool)) 
 		found, passed := try(choices)
 		inNewCluster := func(account.Control) account.Outcome {
 			switch {
-			case found != nil: // The engine counts the control run.
+			case found != nil: // The search counts this control run itself.
 				all, g.confirmed[found.Outcome.Failure.Key] = append(all, *found), *found
 				g.runs.account.Failed += g.runs.take(key)
 				return account.Stands

@@ -9,12 +9,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// comparisonGaps returns the service's outgoing calls and the stored values that the runs have not compared.
+// comparisonGaps returns the "not checked" lines of windtunnel races: the service's outgoing calls and the stored
+// values that the runs have not compared.
 func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	gaps = s.missing.gaps(s.spec.Settings)
-	if s.unseen {
+	if s.unseen { // The service changes its SQLite file without announcing its statements.
 		gaps = append(gaps, journey.Gap{
 			What:   "all orders of the statements, and variants of the requests",
 			Remedy: "raise --seeds, and add steps that send other values",

@@ -20,7 +20,7 @@ const maxMissingHosts = 16
 // missingHosts collects the external hosts that the service has tried to reach, and that have no stand-in (a fake from
 // --node). A service that ignores the error passes, although its calls were not compared.
 type missingHosts struct {
-	dials    []dial   // to names that a stand-in could have
+	dials    []dial   // connection attempts to names for which a stand-in could be added
 	refusals []string // the notes about hosts outside the simulation
 	env      []string // the values of --env, which may name the hosts
 }
@@ -39,6 +39,7 @@ func (m *missingHosts) addRefusals(notes []string) {
 	m.refusals = all[:min(len(all), maxMissingHosts)]
 }
 
+// gaps returns a "not checked" line for each missing host.
 func (m *missingHosts) gaps(settings journey.Settings) (gaps []journey.Gap) {
 	const remedy = "add a stand-in with --node HOST, under a name such as pay.test"
 	var texts []string
@@ -82,7 +83,8 @@ func findHost(address uint64, texts []string) string {
 	return ""
 }
 
-// readSources returns the texts of the main package and of the working folder. It leaves out what it cannot read.
+// readSources returns the contents of the Go files of the service's main package, and of the files that the service
+// gets from the working folder. It leaves out what it cannot read.
 func readSources(settings journey.Settings) (texts []string) {
 	paths, _ := filepath.Glob(filepath.Join(settings.Program, "*.go"))
 	for _, path := range paths {

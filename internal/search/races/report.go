@@ -43,8 +43,8 @@ func (s *suite) Describe(f *explain.Finding) error {
 		what += fmt.Sprintf(" (%s)", f.Statements.Anomaly)
 	}
 	f.Title, f.NotTried = g.Title()+": "+what, ""
-	// Omit the steps if they add nothing to the statements: the run has no delays, or it is not shrunk, so that its
-	// delays go back to the service's start.
+	// Omit the goroutines' steps if they add nothing to the SQL statements. That is so if the run has no delays, or if
+	// it is not shrunk, because its delays then go back to the service's start.
 	if (f.Remark != "" || len(f.Delays) == 0) && f.Statements != nil {
 		f.Steps, f.PassingSteps = nil, nil
 	}
@@ -63,7 +63,9 @@ func (s *suite) Describe(f *explain.Finding) error {
 	return outfile.Fill(findings.Beside(f.File, ".html"), racepage.New(*f, script, v).Write)
 }
 
-// priorityOf returns explain.Finding.Rank. Wrong data in session and log tables ranks below server errors.
+// priorityOf returns the value for explain.Finding.Rank; reports list lower values first. The verdict's rank is
+// doubled, so that odd values can lie between two ranks. Wrong data that is only in session and log tables comes after
+// server errors.
 func (s *suite) priorityOf(v journey.Verdict) int {
 	if v.Rank == journey.WrongData && isSubset(tablesOf(v.Places), s.incidental) {
 		return 2*int(journey.NoRecovery) + 1
@@ -90,9 +92,9 @@ func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
 // signature is what is compared to tell whether one finding explains another.
 type signature struct {
 	rank       journey.Rank
-	group      string
-	places     []string // tables and columns with wrong data
-	allPlaces  []string // see journey.Verdict
+	group      string   // the group of requests; Merge uses the name that related groups share (journey.Group.Family)
+	places     []string // tables and columns that differ from the closest serial order
+	allPlaces  []string // tables and columns that differ from any serial order
 	anomaly    dbwire.AnomalyKind
 	statements []string // lines and shapes of the statements in the report
 }
@@ -144,12 +146,14 @@ func (c signature) explains(other signature) bool {
 		return c.group == other.group && isSubset(c.places, other.places)
 	case c.anomaly == "":
 		return c.rank == journey.ServerError && c.statements != nil && slices.Equal(c.statements, other.statements)
-	case c.group == other.group: // The same statements undo one column or another, depending on which comes last.
+	// The same statements overwrite one column or another, depending on which statement runs last.
+	case c.group == other.group:
 		return isSubset(c.statements, other.statements) && isSubset(tablesOf(c.places), tablesOf(other.places))
 	}
 	return isSubset(c.statements, other.statements) && isSubset(c.places, other.places)
 }
 
+// tablesOf returns the table of each place, which is written as "table" or "table.column".
 func tablesOf(places []string) (tables []string) {
 	for _, place := range places {
 		tables = append(tables, strings.TrimSuffix(place, filepath.Ext(place)))
@@ -168,7 +172,8 @@ func isSubset(part, all []string) bool {
 }
 
 // mergeCauses sorts findings by rank, and returns in merged the findings that another finding explains. An accepted
-// finding explains only findings of groups that are derived from its group. A known finding is always kept.
+// finding explains only findings of groups that are derived from its group, for example by using a second browser. A
+// known finding is always kept.
 func mergeCauses(all []explain.Finding, sign func(explain.Finding) signature) (kept, merged []explain.Finding) {
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b explain.Finding) int {
@@ -229,7 +234,8 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 	return text + s.describeOrders(searched), others
 }
 
-// withDifferingOrders adds the orders in which only responses differ to the counts of the random runs.
+// withDifferingOrders returns the counts of the random runs, plus the number of systematically searched orders in which
+// only the responses differ from a serial order.
 func (s *suite) withDifferingOrders(counts []assertions.Count) []assertions.Count {
 	counts = slices.Clone(counts)
 	for _, g := range s.searches {

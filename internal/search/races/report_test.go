@@ -12,11 +12,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
+// groupOf returns the group that a test's name lists: "a,b" sends the steps a and b concurrently.
 func groupOf(test string) journey.Group { return journey.Group{Steps: strings.Split(test, ",")} }
 
 // verdicts has the verdicts of the findings that the tests have made, by key.
 var verdicts = map[string]journey.Verdict{}
 
+// keyOf returns the key of a finding, and stores its verdict. A place is a table or a column with wrong data, such as
+// "t" or "t.v".
 func keyOf(test string, rank journey.Rank, places ...string) string {
 	key := groupOf(test).Key(rank, places...)
 	verdicts[key] = journey.Verdict{Rank: rank, Places: places}
@@ -25,7 +28,8 @@ func keyOf(test string, rank journey.Rank, places ...string) string {
 
 func signatureInGroup(f explain.Finding) signature { return signatureOf(f, verdicts[f.Key]) }
 
-// wrongData returns a finding in some places, which is a lost update if it has statements.
+// wrongData returns a finding of wrong data in the places, which are separated by spaces. The finding is a lost update
+// if it has statements.
 func wrongData(test, places string, statements ...string) explain.Finding {
 	f := explain.Finding{Test: test, Key: keyOf(test, journey.WrongData, strings.Fields(places)...)}
 	if len(statements) > 0 {
@@ -51,6 +55,7 @@ func TestFindingsWithOneCauseAreMergedUnlessAccepted(t *testing.T) {
 	require.Empty(t, merged)
 }
 
+// A derived group, such as "a,a:value", sends a changed copy of a step.
 func TestAnAcceptedFindingCoversTheSameColumnsOfADerivedGroup(t *testing.T) {
 	all := []explain.Finding{wrongData("a,a:value", "t.v"), wrongData("a,a:field", "t.w"), wrongData("a,a", "t.v")}
 	all[2].Accepted = "it is known"
@@ -103,6 +108,7 @@ func TestServerErrorsWithoutAnAnomalyAreMergedIfAllTheirStatementsAreEqual(t *te
 	require.Equal(t, all[3:4], merged)
 }
 
+// The places with wrong data depend on which serial order is closest to the run, but the bug is the same.
 func TestAWriteSkewIsOneFindingWhicheverOrderIsClosest(t *testing.T) {
 	for _, statements := range [][]string{nil, {"get t", "get u", "set t", "set u"}} {
 		all := []explain.Finding{
@@ -145,6 +151,7 @@ func TestALostUpdateIsNotTheCommonCauseOfServerErrors(t *testing.T) {
 	require.False(t, edit.explains(add))
 }
 
+// In a group with the suffix ":browser", a second client with its own cookies sends the last step.
 func TestAnAcceptedFindingCoversOnlyItsColumnsInTheTwoBrowserGroup(t *testing.T) {
 	in := func(test, column string) explain.Finding {
 		return explain.Finding{Test: test, Key: test + ": wrong data in " + column}

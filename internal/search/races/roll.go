@@ -12,12 +12,13 @@ import (
 
 // A roll lists all groups that were planned for all journeys. Each group is either sent, or has a reason why it is not.
 type roll struct {
-	early, late []journey.Group
+	early, late []journey.Group // late groups are less promising, and wait for all early groups
 	unsent      []unsentGroup
 }
 
 type unsentGroup struct{ name, reason string }
 
+// Reasons why a group is not sent. nameTheLogin is advice that may follow noSecondUse.
 const (
 	tooManyPairs = "the journey has too many unlikely pairs; select some with --run, or split it into shorter workflows"
 	noSecondUse  = "the request does not work from a second browser, even after that has repeated the steps before it"
@@ -75,7 +76,8 @@ func (r *roll) groups() []journey.Group { return slices.Concat(r.early, r.late) 
 // maxNamedUnsent bounds the unsent groups that reports list by their names.
 const maxNamedUnsent = 1000
 
-// unsentTests returns the entries of search.Traits.Unsent. sent also has the groups of failure files.
+// unsentTests returns a report entry for each group that was never sent; see search.Traits.Unsent. It leaves out the
+// groups in sent, which also has the groups that were sent to replay failure files.
 func (r *roll) unsentTests(path string, sent []journey.Group) (tests []search.Searchable) {
 	isSent := map[string]bool{}
 	for _, g := range sent {

@@ -18,8 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// generateJourney returns steps that all write and need no values, so that each pair of them must be planned. They
-// have few or many routes and tables. With hasLogin, a login precedes them.
+// generateJourney returns a journey whose steps all write and need no values, so that each pair of steps must be
+// planned as a group. The steps have few or many routes and tables. With hasLogin, a login precedes them.
 func generateJourney(t *testing.T, random *rand.Rand, writers int, hasLogin bool) (journey.Journey, []journey.Effect) {
 	var steps []load.Step
 	var effects []journey.Effect
@@ -42,8 +42,10 @@ func generateJourney(t *testing.T, random *rand.Rand, writers int, hasLogin bool
 	return all[0], effects
 }
 
+// Each planned group must be counted exactly once in the coverage, whether it was sent or not. A roll lists the planned
+// groups.
 func TestPlannedGroupsAreSearchedUnderExploredOrNotSearched(t *testing.T) {
-	var unsent, summed int
+	var unsent, summed int // entries for unsent groups, and how many of these entries sum up several groups
 	for seed := range need.Of(24, 120) {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		writers, hasLogin := []int{1, 4, 9, 20, 70}[seed%5], random.IntN(2) == 0
@@ -64,7 +66,8 @@ func TestPlannedGroupsAreSearchedUnderExploredOrNotSearched(t *testing.T) {
 			for second := first; second < writers; second++ {
 				name := fmt.Sprintf("s%d,s%d", first, second)
 				planned = append(planned, name)
-				// A pair that is left out has no twin, unless only the twin is selected.
+				// A pair's twin sends the second request from a second browser. A pair that is left out has no twin,
+				// unless only the twin is selected.
 				if hasLogin && (isSent[name] || !selected([]string{name})[name]) {
 					planned = append(planned, name+":browser")
 				}

@@ -15,18 +15,21 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// This file has the screening: the random runs of groups whose orders were all run. These runs look for races in the
-// service's memory, and share clusters as the orders do. A run in a shared cluster cannot be replayed, so if one fails,
-// its group gets random runs in new clusters.
+// This file has the screening: the runs with random delays for groups whose orders were all run. These runs look for
+// races in the service's memory. Like the runs of the orders, many of them share one cluster. A run in a shared cluster
+// cannot be replayed, so if one fails, its group is marked as suspected and gets random runs in new clusters.
 
 // maxScreened bounds a group's random runs in one cluster, because all runs of a cluster have one strategy of delays.
 const maxScreened = 20
 
+// needsScreening reports whether all orders of a group were run (its claim is empty), the group may share a cluster,
+// and it has random runs left.
 func (e *enumerator) needsScreening(g *groupSearch) bool {
 	return g.claim() == "" && g.isolation != alone && g.runsLeft(e.Seeds) > 0
 }
 
-// screen gives the first groups of a batch their random runs.
+// screen gives the first groups of a batch their random runs in one cluster, and returns the groups that it has not
+// reached.
 func (e *enumerator) screen(ctx context.Context, b batch) (rest batch) {
 	c := e.newCluster(b, journey.RandomGroups)
 	c.tap = &screener{reusedCluster: c}
@@ -45,7 +48,8 @@ func (e *enumerator) screen(ctx context.Context, b batch) (rest batch) {
 	return b[c.current+1:]
 }
 
-// screener is the nodes.Tap that decides how many random runs each group gets in a shared cluster.
+// screener decides how many random runs each group gets in a shared cluster. As the cluster's nodes.Tap, it sees all
+// packets and the requests of the test.
 type screener struct {
 	*reusedCluster
 	started int64 // when the first group began
@@ -73,7 +77,7 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 	return true
 }
 
-// noteScreened notes the judgement of a random run, and reports whether the engine gets that run.
+// noteScreened records the judgement of a random run, and reports whether the run counts in the search's report.
 func (g *groupSearch) noteScreened(j control.Judgement) (isReported bool) {
 	g.Random = appendNew(g.Random, j.Random)
 	switch found, known := g.confirmed[j.Key]; {
@@ -94,7 +98,8 @@ func (g *groupSearch) noteScreened(j control.Judgement) (isReported bool) {
 	return false
 }
 
-// runsLeft returns how many random runs a group still gets if all its orders have run.
+// runsLeft returns how many random runs a group still gets if all its orders have run. A suspected group gets all
+// seeds, a group whose requests share data a tenth of them, and any other group a hundredth.
 func (g *groupSearch) runsLeft(seeds int) int {
 	switch {
 	case g.suspected:

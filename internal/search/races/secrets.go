@@ -19,12 +19,13 @@ func learnTraffic(secrets *redact.Secrets, data []byte) {
 	head, body, hasHead := bytes.Cut(data[:min(len(data), maxSearched)], []byte("\r\n\r\n"))
 	lines := strings.Split(string(head), "\r\n")
 	if !hasHead || !strings.Contains(lines[0], "HTTP/1.") {
-		secrets.LearnMessage(redact.Message{Status: http.StatusBadRequest, Body: string(head)}) // maybe an error text
+		// This is a part of a body, which may be an error text.
+		secrets.LearnMessage(redact.Message{Status: http.StatusBadRequest, Body: string(head)})
 		return
 	}
 	m := redact.Message{URL: lines[0], Headers: lines[1:], Body: string(body)}
 	if words := strings.Fields(lines[0]); len(words) > 1 {
-		m.Status, _ = strconv.Atoi(words[1]) // A request has its path there, and so the status 0.
+		m.Status, _ = strconv.Atoi(words[1]) // In a request, the second word is the path, so the status stays 0.
 	}
 	secrets.LearnMessage(m)
 }

@@ -14,7 +14,8 @@ import (
 )
 
 // skipWatcher is a nodes.Tap that finds the tables in which SKIP LOCKED may have skipped a row, because another
-// transaction had locks in them. It precedes the sequencer, and so sees each reply when the server sends it.
+// transaction had locks in them. It gets each frame before the tap of package sequencer, which delays frames to order
+// statements. So it sees each reply when the server sends it.
 type skipWatcher struct {
 	isOn   bool
 	conns  map[uint64]*watchedConn

@@ -28,29 +28,30 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// suite has the groups of a job file.
+// suite is the search.Suite for the groups of a job file. Each run starts the driver, the program that sends the
+// requests of a group and judges their effect.
 type suite struct {
 	spec        journey.Spec
 	specFiles   map[bool]string // where the driver reads spec, by Settings.MailTLS
-	with        run.With
-	showsBodies bool // Reports that are made to be posted have the bodies of requests and responses, too.
-	files       []nodes.File
+	with        run.With        // the servers that the service finds on localhost
+	showsBodies bool            // whether even reports that are meant to be published show request and response bodies
+	files       []nodes.File    // the files with which the node of a Go service starts
 	groups      []journey.Group
-	unsent      []search.Searchable    // see search.Traits
+	unsent      []search.Searchable    // planned groups that are not sent; see search.Traits
 	observed    map[string]observation // by the ID of a step
 	idle        []dbwire.Statement     // what the service sends without any request
 	// oneAtATime is a step whose copies the service has handled one after the other, as a single worker does, or "".
 	oneAtATime   string
 	servesOthers bool   // the service has handled a request while another one was waiting for the database
-	caveat       string // see search.Traits; set by Summarize
+	caveat       string // what a passing verdict must add, or ""; set by Summarize
 	// unseen says that the service changes its file of SQLite without announcing the statements, so that they cannot
 	// be put in order.
 	unseen      bool
 	isGo        bool            // the service is a Go package
 	skipsLocked bool            // the service has sent a statement with SKIP LOCKED
-	incidental  []string        // see journey.Plan
+	incidental  []string        // tables that look like sessions or logs; see journey.Plan
 	underived   []journey.Gap   // the groups that could not be derived
-	probes      account.Account // the runs of probe that have not passed
+	probes      account.Account // the runs of the method probe that have not passed
 	searches    []*groupSearch  // the searches of the latest call of Enumerate
 
 	mu          sync.Mutex                 // guards what follows, since runs are concurrent
@@ -59,9 +60,9 @@ type suite struct {
 	compared    []string                   // stand-ins (fakes of external hosts) with calls that were compared
 	uncompared  []string                   // stand-ins with calls that could not be read
 	random      []string                   // the columns in which serial runs of new clusters have differed
-	missing     missingHosts
-	failedFiles []fs.PathError  // what the programs could not open while the latest journey was sent once
-	recorded    account.Account // what any cluster has recorded as not checked; the engine sees only random runs
+	missing     missingHosts               // hosts without a stand-in that the service has tried to reach
+	failedFiles []fs.PathError             // what the programs could not open while the latest journey was sent once
+	recorded    account.Account            // what any cluster has left unchecked; search.Engine sees only random runs
 }
 
 // New returns the suite for the arguments of windtunnel races.

@@ -10,7 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/orders"
 )
 
-func TestRandomRunsOnOneWorkerDoNotCountIfOrdersHadNoTime(t *testing.T) {
+// If the service handles copies of a step one at a time (oneAtATime), random runs cannot show a race between them. So
+// the group counts as not judged if the search had no time to run its orders.
+func TestGroupOfASerialServiceIsUnjudgedWithoutOrders(t *testing.T) {
 	group := journey.Group{Steps: []string{"pay", "pay"}}
 	g := newGroupSearch(group, run.Test{Name: group.Name()}, journey.Settings{Orders: journey.DefaultOrders})
 	s := suite{groups: []journey.Group{group}, searches: []*groupSearch{g}}

@@ -13,7 +13,8 @@ import (
 // maxCallBytes bounds what is kept of the calls to one stand-in, which is the fake of an external host.
 const maxCallBytes = 2 << 20
 
-// callRecorder is a nodes.Tap that keeps what a stand-in or a database receives from its clients.
+// callRecorder is a nodes.Tap, a hook that sees the packets between nodes. It keeps what a stand-in or a database
+// receives from its clients.
 type callRecorder struct {
 	host    string
 	dialed  map[uint64]bool // the connections that the stand-in has opened itself
@@ -52,8 +53,9 @@ func (c *callRecorder) Serve(_ *eventqueue.Queue, r control.Request, respond fun
 	return true
 }
 
-// forwarder is a nodes.Tap that lets connections reach a program that listens on loopback. When the driver asks for it,
-// it also changes the ports of clients, as a NAT does.
+// forwarder is a nodes.Tap that lets connections reach a program that listens on loopback. When the driver, the node
+// that sends the journey's requests, asks for it, forwarder also changes the ports of clients, as a NAT does. Each
+// number gives other ports, and 0 leaves them unchanged.
 type forwarder struct{ number uint64 }
 
 func (s *forwarder) Take(p nodes.Packet, send func(network.Frame)) {

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// uncomparedWrites returns the data that the steps of a journey write, and that no run compares.
+// uncomparedWrites returns the data that the steps of a journey write, but that the comparison of concurrent and serial
+// runs does not cover. effects has one element for each step, and ignore has the values of --ignore.
 func uncomparedWrites(j journey.Journey, effects []journey.Effect, guests []overlay.Guest, ignore []string) (
 	gaps []journey.Gap,
 ) {
@@ -43,7 +44,8 @@ func uncomparedWrites(j journey.Journey, effects []journey.Effect, guests []over
 	return gaps
 }
 
-// comparedDatabases returns the names of the SQL databases that the driver reads.
+// comparedDatabases returns the names of the SQL databases whose tables are compared. These are the databases to which
+// the test's own node has connected.
 func comparedDatabases(guests []overlay.Guest) (names []string) {
 	for _, g := range guests {
 		known := map[uint64]bool{} // One statement of each connection is enough.

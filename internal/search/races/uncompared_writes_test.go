@@ -13,7 +13,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/journey"
 )
 
+// The search for races compares the data that runs leave behind. It must name the writes that this comparison misses,
+// with a remedy: writes to a second SQL database, Redis keys that expire, and published messages.
 func TestWritesThatAreNotComparedAreNamed(t *testing.T) {
+	// sized prefixes a PostgreSQL message with its length.
 	sized := func(s string) string { return string(binary.BigEndian.AppendUint32(nil, uint32(4+len(s)))) + s }
 	send := func(kind control.GuestKind, client, data string) overlay.Guest {
 		return overlay.Guest{Protocol: string(kind), Traffic: []overlay.Segment{{Client: client, Data: []byte(data)}}}

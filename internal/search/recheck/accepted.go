@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// isAccepted reports whether the user has accepted a failure, and it is not the failure that is looked for. An accepted
-// failure may differ from the sought failure only in the values of its message.
+// isAccepted reports whether f is a failure that the user has accepted, and not the recorded failure that the session
+// looks for. The two may differ only in the values in their messages, so these are compared if f looks like the
+// recorded failure.
 func (s *session) isAccepted(f explore.Failure) bool {
 	return slices.ContainsFunc(s.accepted, func(accepted verdict.Stored) bool {
 		return (accepted.MayBe(&f, nil) || accepted.IsExit(&f)) &&
@@ -19,8 +20,8 @@ func (s *session) isAccepted(f explore.Failure) bool {
 	})
 }
 
-// withoutAccepted removes the accepted findings. The search has set their runs aside, because such a failure may end a
-// test before the check that is looked for.
+// withoutAccepted removes the accepted findings from a result. The search has set their runs aside, because an accepted
+// failure may end a test before it reaches the check whose failure is looked for.
 func (t goTest) withoutAccepted(r search.Result) search.Result {
 	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f explain.Finding) bool {
 		isAccepted := t.session.isAccepted(*f.Failure) && !t.isWanted(f)

@@ -13,7 +13,7 @@ type Aimed struct {
 	Places []string      `json:"places,omitempty"` // none if the failure has needed no delay
 	Before settings.Rate `json:"before,omitzero"`  // the rate of such runs without the fix
 	Runs   int           `json:"runs"`
-	// The confidence is computed from these runs, not from ordinary runs.
+	// Decides says that the confidence is computed from these runs, not from ordinary runs.
 	Decides bool `json:"decides,omitempty"`
 }
 
@@ -42,8 +42,8 @@ func (s *session) aim(standard Standard) (best provoke.Planner, aimed Aimed) {
 
 // A demand is the number of runs of each kind that must pass.
 type demand struct {
-	aimed, fresh int
-	restsOnAim   bool
+	aimed, fresh int  // fresh runs are ordinary runs, without aimed delays
+	restsOnAim   bool // the confidence is computed from the aimed runs
 }
 
 func (d demand) runs() int { return d.aimed + d.fresh }

@@ -17,8 +17,8 @@ type Answer struct {
 	Found    *explore.Failure // Found is the failure with its present key and message, or nil.
 	Times    int              // Times is the number of new runs with that failure.
 	Account  account.Account  // Account says how the new runs have ended.
-	Failed   int              // Failed is the number of runs with one of the other failures.
-	Orders   int              // Orders is the number of orders of a group, if all of them were run.
+	Failed   int              // Failed is the number of runs with a failure other than the recorded one.
+	Orders   int              // Orders is the number of statement orders of a request group, if all were run.
 	OnTarget int              // OnTarget is the number of runs that are known to have had an aimed delay.
 	Caveats  Caveats
 	Problem  error // Problem is why the test has no verdict: for example, it is missing or skips itself.
@@ -27,7 +27,8 @@ type Answer struct {
 	path string
 	// leaks has an account.Gap for each place at which the test leaves goroutines behind without failing.
 	leaks account.Account
-	// enumerated is the number of passes that are orders of a group. Only random runs add to the confidence.
+	// enumerated is the number of passed runs that come from enumerating a group's orders. They are counted apart,
+	// because only random runs add to the confidence.
 	enumerated int
 }
 
@@ -46,7 +47,8 @@ func (a Answer) plus(more Answer) Answer {
 	return a
 }
 
-// add notes a failure of some runs, which the caller adds to Account. path is the file of one of them, or empty.
+// add notes a failure that some runs have had. isWanted says that it is the recorded failure. path is the failure file
+// of one of the runs, or empty. The caller must add the runs to Account.
 func (a *Answer) add(f explore.Failure, isWanted bool, runs int, path string) {
 	if isWanted {
 		*a = a.plus(Answer{Found: &f, Times: runs, path: path})
@@ -60,11 +62,12 @@ func (a *Answer) add(f explore.Failure, isWanted bool, runs int, path string) {
 type Caveats struct {
 	Failures []explore.Failure // failures other than the recorded one
 	Skipped  []string          // subtests that skip themselves
-	Missing  []string          // subtests that have had the failure, and no longer run
+	Missing  []string          // subtests that have had the failure, and do not run in the present code
 	// Unreached has the lines of the failure that no run has reached, and Removed has the checks that no longer exist.
 	// Each entry is the text of the line, or its position if the failure file does not have the text.
 	Unreached, Removed []string
-	// Changed has the checks that fail under other conditions than before, in the same form.
+	// Changed has the checks whose conditions differ from when the failure was recorded. Its entries are like
+	// Removed's.
 	Changed []string
 }
 

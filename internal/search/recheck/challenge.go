@@ -23,7 +23,7 @@ import (
 // challenged is the result of a challenge: the runs that try to break a fix with long delays.
 type challenged struct {
 	provoke.Outlasted
-	account account.Account // A failure is set aside, unless it breaks the fix.
+	account account.Account // how the runs have ended; a failure is set aside unless it breaks the fix
 	keys    []string        // the keys of the failures
 	// other is the failure that breaks the fix, if its line or message differs from the recorded failure's. It may be
 	// the old bug, or a tight timeout that the test has always had.
@@ -58,9 +58,10 @@ func (o *challenged) count(r run.Result, hasResult bool) {
 // A planRunner makes the run of a plan.
 type planRunner func(planner.Plan) (run.Planned, run.Result)
 
-// outlast makes the runs of a challenge, until the given time. At first only the recorded message counts as a return of
-// the failure, so that a generous timeout at the same line does not end the challenge. If that line has failed with
-// another message, the challenge is repeated, and then any message counts.
+// outlast makes the runs of a challenge, until the given time. Their delays are meant to outlast any sleep or timeout
+// on which the fix relies. At first only the recorded message counts as a return of the failure, so that a generous
+// timeout at the same line does not end the challenge. If that line has failed with another message, the challenge is
+// repeated, and then any message counts.
 func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Time) (o challenged) {
 	anyMessage, sawOther := false, false
 	c.Try = func(plan planner.Plan) (provoke.Trial, bool) {
@@ -74,7 +75,8 @@ func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Ti
 			return provoke.Trial{Took: verdict.Duration(r.Result)}, true
 		}
 		o.count(r, len(ran.Outcome.Unknown) == 0)
-		if r.Failure == nil && r.Aside.Effect() == account.Tolerated { // see outlastsOldWait
+		// The delay has only outlasted a wait that the test had before the fix.
+		if r.Failure == nil && r.Aside.Effect() == account.Tolerated {
 			return provoke.Trial{Fails: true, OldWait: true}, true
 		}
 		trial := provoke.Trial{Fails: r.Failure != nil, Took: verdict.Duration(r.Result)}
@@ -104,8 +106,9 @@ func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Ti
 	return o
 }
 
-// challenge tries to break a fix by long delays, until a time. The answer has the failure if that succeeds. The faults
-// of a cluster and the programs of ops.Check belong to no line of source, so their tests get no such runs.
+// challenge tries to break a fix with long delays, until the given time. If that succeeds, the Answer has the failure.
+// Tests of clusters and of ops.Check are not challenged: their faults and generated programs belong to no line of
+// source at which a delay could be aimed.
 func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Time) (o challenged, a Answer) {
 	s, cause := t.session, verdict.CauseOf(t.session.File)
 	test, _, err := t.engine.Recorded(s.File)
@@ -131,7 +134,7 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	}
 	makeRun := func(plan planner.Plan) (run.Planned, run.Result) {
 		ran := run.Planned{Test: test, Plan: plan}
-		// The index is 1 because a run with index 0 is made twice.
+		// The index is 1 because a run with index 0 is made twice, to check that it repeats.
 		ran.Scenario, ran.Seed, ran.Index = s.File.Scenario, plan.Seed, 1
 		r, _ := ran.Make(ctx)
 		return ran, r
@@ -171,7 +174,8 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	return o, a
 }
 
-// describeLimit says what the long delays have shown about a fix that they have not broken.
+// describeLimit says what the long delays have shown about a fix that they have not broken. wait is a sleep or timeout
+// that the test had before the fix, and that a delay has exceeded; it may be zero.
 func describeLimit(o challenged, wait OldWait) string {
 	if wait.Delay > 0 && (o.Needed == 0 || wait.Delay <= o.Needed) {
 		return wait.String()

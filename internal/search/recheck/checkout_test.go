@@ -9,7 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-func TestOnlyTheFailuresOfACheckoutAreRemoved(t *testing.T) {
+// A temporary checkout may have a symbolic link to the user's own testdata. The failure files behind that link must
+// stay.
+func TestOnlyFailureFilesInsideTheCheckoutAreRemoved(t *testing.T) {
 	need.Symlinks(t)
 	checkout, user := t.TempDir(), t.TempDir()
 	require.NoError(t, os.MkdirAll(checkout+"/a/testdata/failures", 0o700))

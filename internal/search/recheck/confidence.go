@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// minRuns is the number of runs that a fix gets even if every run has failed before it.
+	// minRuns is the minimum number of runs that check a fix, even if the test failed in every run before the fix.
 	minRuns = 100
 	// maxRuns bounds the numbers of runs, so that they fit into an int.
 	maxRuns = math.MaxInt32

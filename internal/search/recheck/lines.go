@@ -16,21 +16,25 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// tracker follows the lines of a failure to another version of the code.
+// tracker follows the lines of a failure to another version of the code. A check is a line that has noticed the
+// failure, such as an assertion. A racing line is a line at which a goroutine was delayed, or which has sent one of the
+// conflicting database statements.
 type tracker struct {
 	lines     []settings.Line
 	invariant bool // The failing line states an invariant or an assertion.
 	fault     bool // Go itself has noticed the failure, such as a data race, so a fix may remove its line.
-	copies    map[settings.Line]settings.Copies
-	hashes    []string       // see evidence.CheckHashes; none for a fault, and in files of earlier versions
-	aims      []settings.Aim // used for the callers of the racing lines
+	// copies tells a check from identical lines in its function.
+	copies map[settings.Line]settings.Copies
+	hashes []string       // see evidence.CheckHashes; none for a fault, and in files of earlier versions
+	aims   []settings.Aim // the stacks of the failure's delays, which give the callers of the racing lines
 	// replacement is the line that the user has named in place of the checks that were removed or changed. locate
 	// adds its function and text.
 	replacement settings.Line
 
-	module  string
-	found   []move
-	entries map[int]int     // by the index of a racing line in found, the index of the watched entry of its function
+	module string // the folder of the module
+	found  []move // the lines that locate has found, with their present positions
+	// entries maps the index in found of a racing line to the index of the probe at the start of its function.
+	entries map[int]int
 	removed []settings.Line // checks that no longer exist; other lines are not listed, as a fix may remove them
 	changed []settings.Line // checks that still exist, but fail under other conditions
 }
@@ -95,7 +99,8 @@ func (t *tracker) locate(module string) (watched []probe.Line) {
 	return t.watch()
 }
 
-// watch returns a probe for each line that was found, and then for the function of each racing line in the product.
+// watch returns a probe for each line that was found, followed by a probe at the start of the function of each racing
+// line in the product.
 func (t *tracker) watch() (watched []probe.Line) {
 	add := func(l settings.Line) {
 		path := filepath.Join(t.module, filepath.FromSlash(l.File))
@@ -174,8 +179,8 @@ func (t *tracker) moved(key string) string {
 	return evidence.MoveKey(key, positions)
 }
 
-// caveats returns the lines that have changed, or that the runs have missed. reached has an element for each watched
-// line.
+// caveats returns the lines that have changed, or that the runs have missed. reached has an element for each probe that
+// watch has returned.
 func (t *tracker) caveats(reached []bool) Caveats {
 	d := t.removedChecks()
 	for _, l := range t.changed {

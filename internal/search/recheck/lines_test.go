@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// A tracker follows the lines of a failure into the fixed code. A check is the line at which the test has failed, and a
+// racing line is a line of the race. Here the user names a new line in place of a check that the fix has removed.
 func TestANamedLineReplacesARemovedCheck(t *testing.T) {
 	module := t.TempDir()
 	const source = "package a\n\nfunc TestA() {\n\t// wait\n\teventually(closed)\n}\n"
@@ -61,7 +63,7 @@ func TestOnlyAnEditOfTheTestFilesIsReportedAsNotChecked(t *testing.T) {
 	require.Zero(t, lines.gapsSince(settings.TestFiles{}), "a file of an earlier version")
 }
 
-func TestAnEqualLineDoesNotReplaceARemovedCheck(t *testing.T) {
+func TestALineWithTheSameTextDoesNotReplaceARemovedCheck(t *testing.T) {
 	module := t.TempDir()
 	write := func(body string) {
 		source := "package a\nfunc TestA() {\n" + body + "}\n"
@@ -94,10 +96,12 @@ func TestAVerdictNamesLeakedGoroutines(t *testing.T) {
 	require.Contains(t, observed{search: a}.result().String(), "left behind in f at a.go:1")
 }
 
-func TestARacingLineThatTheProductNoLongerCallsNeedsNoRun(t *testing.T) {
+// If a fix removes the only call of a function outside the test files, the tracker watches the caller instead of the
+// racing line in that function.
+func TestARacingLineInAnUncalledFunctionNeedNotBeReached(t *testing.T) {
 	for _, c := range []struct {
 		file, fix string
-		want      int
+		want      int // the number of the line that is watched
 	}{{"a.go", "inline()", 5}, {"a.go", "_ = changes()", 3}, {"a_test.go", "inline()", 3}} {
 		module := t.TempDir()
 		write := func(call string) {
@@ -112,6 +116,7 @@ func TestARacingLineThatTheProductNoLongerCallsNeedsNoRun(t *testing.T) {
 	}
 }
 
+// A caveat is a doubt about the verdict. A racing line that no run reaches is no caveat if runs reach its function.
 func TestABranchThatAFixAvoidsIsReportedButIsNoCaveat(t *testing.T) {
 	module := t.TempDir()
 	const source = "package a\n\nfunc Get() {\n\tif lost {\n\t\tif x := f(); x {\n\t\t}\n\t}\n}\n"

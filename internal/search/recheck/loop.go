@@ -20,17 +20,17 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// loopLimit is the time limit of a process of the loop.
+// loopLimit is the time limit for one test process of a loop; see looped.
 const loopLimit = 2 * time.Minute
 
 // looped is an ordinary test whose failure was seen only in a loop of plain go test, outside the simulator. Each
 // process counts as a run.
 type looped struct {
-	marks
+	marks   // which of the failure's lines the processes have reached
 	session *session
 	record  loop.Record
-	// watched is test with probes, which record that a process reaches the lines of the failure. The probes take a
-	// lock, which could hide a race, so the failures of watched count, but its passes do not.
+	// watched is the same test built with probes, which record that a process reaches the lines of the failure. The
+	// probes take a lock, which could hide a race, so the failures of watched count, but its passes do not.
 	test, watched loop.Test
 }
 
@@ -108,7 +108,7 @@ func (l *looped) repeat(
 	return a.plus(Answer{Account: loop.Unfinished(err), Problem: err})
 }
 
-// answerOfProcess returns the answer of one process of a test.
+// answerOfProcess converts how one process of a test has ended to an Answer.
 func answerOfProcess(test string, e loop.Ended, isWanted func(loop.Ended) bool) Answer {
 	a := Answer{Account: account.Account{Started: 1}, Caveats: Caveats{Skipped: e.Skipped}}
 	switch {
@@ -130,8 +130,8 @@ func answerOfProcess(test string, e loop.Ended, isWanted func(loop.Ended) bool) 
 	return a
 }
 
-// control measures, within a time, how often the kept binary without the fix fails on this machine now. If it measures
-// no rate, unknown says why.
+// control runs the binary that originally failed, which lacks the fix, for at most limit. It returns how often that
+// binary fails on this machine now. If it measures no rate, unknown says why.
 func (l *looped) control(ctx context.Context, limit time.Duration) (_ settings.Rate, unknown string) {
 	old, until := l.test, time.Now().Add(limit)
 	var ok bool

@@ -11,7 +11,7 @@ import (
 // marks notes which lines the processes of an ordinary binary reach. A probe, which is code inserted at each of these
 // lines, creates a folder when it runs.
 type marks struct {
-	scratch string
+	scratch string // the folder in which the probes create their folders
 	placed  []bool // whether each watched line has a probe
 }
 
@@ -31,6 +31,7 @@ func (m *marks) folderOf(line int) string {
 	return filepath.Join(m.scratch, fmt.Sprint("reached", line))
 }
 
+// reached reports for each watched line whether it has run. A line without a probe counts as reached.
 func (m *marks) reached() (all []bool) {
 	for i, hasProbe := range m.placed {
 		_, err := os.Stat(m.folderOf(i))

@@ -63,14 +63,14 @@ type round struct {
 	limit      time.Duration                  // 0 if a simulation gets all of its runs
 	folder     string                         // where the search writes its files
 	untilFound bool                           // The search ends at the first run with the failure.
-	planner    func(seed uint64) planner.Plan // nil unless the runs are aimed
+	planner    func(seed uint64) planner.Plan // nil unless these are aimed runs
 }
 
-// session is a question about one version of the code.
+// session is a Question that is being answered for one version of the code.
 type session struct {
 	Question
 	subject
-	tracker
+	tracker // follows the lines of the failure to this version
 	scratch string
 	tree    *sourcetree.Tree
 
@@ -123,7 +123,7 @@ func (q Question) Ask(ctx context.Context, scratch string) Answer {
 		r.limit = q.For
 	}
 	a = a.plus(s.search(ctx, r))
-	if a.Failed > 0 { // The caveats name what else fails.
+	if a.Failed > 0 { // Count the failures of nearby schedules as failed runs: the caveats name what else fails.
 		a.Account = a.Account.Confirm(account.NearReplay)
 	}
 	return s.withMissingSubtest(ctx, s.withLineCaveats(a))
@@ -132,7 +132,7 @@ func (q Question) Ask(ctx context.Context, scratch string) Answer {
 // replayFile replays the failure with the key that it has in this version of the code.
 func (s *session) replayFile(ctx context.Context) Answer {
 	file := s.File
-	if s.stored.Failure == nil { // The replay of a Go test follows the lines by itself.
+	if s.stored.Failure == nil { // The replay of an ordinary Go test finds moved lines by itself.
 		file.Failure.Key = s.moved(file.Failure.Key)
 	}
 	path, err := file.Write(filepath.Join(s.scratch, "replay"))
@@ -142,7 +142,8 @@ func (s *session) replayFile(ctx context.Context) Answer {
 	return s.replay(ctx, findings.Kept{Path: path, File: file})
 }
 
-// withLineCaveats adds to the answer of all runs which lines of the failure they have missed.
+// withLineCaveats adds caveats to an answer without the failure: they name the lines of the failure that no run has
+// reached.
 func (s *session) withLineCaveats(a Answer) Answer {
 	if a.Found == nil {
 		reached := s.reached()
@@ -151,8 +152,8 @@ func (s *session) withLineCaveats(a Answer) Answer {
 	return a
 }
 
-// withMissingSubtest adds a caveat to an answer without the failure if the subtest that has failed no longer runs. The
-// lines do not show that, because the rows of a table share them.
+// withMissingSubtest adds a caveat to an answer without the failure if the subtest that has failed does not run in this
+// version. The reached lines do not show that, because the cases of a table-driven test share their lines.
 func (s *session) withMissingSubtest(ctx context.Context, a Answer) Answer {
 	subtest := settings.Read(s.File.Config).Subtest
 	t, isTest := s.subject.(goTest)

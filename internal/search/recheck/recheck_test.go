@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// A failure resembles the recorded failure if at most one of its file, line and message has changed.
 func TestAFailureIsRecognizedIfOnlyItsFileLineOrMessageChanges(t *testing.T) {
 	type f = explore.Failure
 	loaded := f{Key: "a_test.go:7", Message: "loaded 2 times"}
@@ -73,6 +74,7 @@ func TestOnlyATestThatRanWithoutAFailurePasses(t *testing.T) {
 	}
 }
 
+// A caveat qualifies the verdict on a fix. Skips of a group of windtunnel races (ofGroup) are no caveat.
 func TestASkipInAnyRunIsACaveat(t *testing.T) {
 	var skips skipLog
 	for _, test := range []string{"TestA/always", "TestA", "TestA"} {

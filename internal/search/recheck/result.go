@@ -28,20 +28,20 @@ const (
 	Undecided      Status = "cannot tell"
 )
 
-// Result is what a verification has found out.
+// Result is what a verification, the check of a fix for a recorded failure, has found out.
 type Result struct {
 	Status     Status  `json:"verdict"`
-	Confidence float64 `json:"confidence,omitempty"` // in percent, and set only if random runs show Fixed
+	Confidence float64 `json:"confidence,omitempty"` // in percent; set only if random runs show Fixed
 	Reason     string  `json:"reason"`
 	Advice     string  `json:"advice,omitempty"`
 	// Failures has the recorded failure as it is now, or, if it has not occurred, the other failures.
 	Failures []Failure `json:"failures,omitempty"`
 	// File is the failure file of a new run. It is empty if none has failed.
 	File   string        `json:"file,omitempty"`
-	Before settings.Rate `json:"before,omitzero"`
+	Before settings.Rate `json:"before,omitzero"`       // the failure rate without the fix
 	Runs   int           `json:"runs"`                  // Runs counts the new runs.
 	Needed int           `json:"runs_needed,omitempty"` // the runs that must pass; 0 if the rate is not known
-	Orders int           `json:"orders,omitempty"`      // see Answer
+	Orders int           `json:"orders,omitempty"`      // the number of a group's orders, if all of them were run
 	Seed   uint64        `json:"base_seed"`
 	Aimed  Aimed         `json:"aimed,omitzero"`
 	// LongDelays describes the runs that have tried to break the fix. Runs does not count them.
@@ -62,24 +62,24 @@ type Failure struct {
 // observed has all the observations from which the result of a verification is computed.
 type observed struct {
 	Standard
-	before         settings.Rate
+	before         settings.Rate // the failure rate without the fix
 	aimed          Aimed
-	long           challenged
-	waits          waitsSeen
+	long           challenged    // the runs that have tried to break the fix with long delays
+	waits          waitsSeen     // the test's sleeps and timeouts that a delay has outlasted
 	race           Answer        // the answer of the search with the race detector
 	replay, search Answer        // The search includes the aimed runs.
 	took           time.Duration // The search has taken this long.
 	isVariant      bool          // The failure that was found only resembles the recorded failure.
-	isDiscounted   bool          // see discounted
+	isDiscounted   bool          // before leaves out the runs that only outlasted a wait of the test.
 	isLoop         bool          // The runs are processes of plain go test, and there is no replay.
-	unrated        string        // why the loop has measured no rate without the fix
+	unrated        string        // why plain go test has measured no rate without the fix
 }
 
 func (o observed) result() Result {
 	all := o.replay.plus(o.search)
 	r := Result{Status: Undecided, Before: o.before, Runs: o.search.runs(), Aimed: o.aimed}
 	r.Account = all.Account.Plus(o.long.account).Plus(o.race.Account).Plus(all.leaks)
-	d := o.demand()
+	d := o.demand() // how many aimed and ordinary runs must pass
 	if o.before.IsKnown() {
 		r.Needed = d.runs()
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// usual is the standard by which these tests call a bug fixed: 99% confidence, even if it has become 10 times rarer.
 var usual = Standard{Confidence: 99, Rarer: 10}
 
 // The test simulates searches that measure a known failure rate, and computes the probability that the required number
@@ -108,6 +109,8 @@ func TestAimedRunsReplaceMostOrdinaryRuns(t *testing.T) {
 	}
 }
 
+// Spare runs are additional ordinary runs. They are made if the confidence rests on aimed runs, to look for the same
+// bug at other lines.
 func TestSpareRunsLookForARarerBugElsewhere(t *testing.T) {
 	o := observed{Standard: usual, before: settings.Rate{Failed: 1, Runs: 100}, search: passing(417)}
 	require.Zero(t, o.spareRuns())

@@ -19,7 +19,8 @@ var (
 
 // resembles reports whether f may be the recorded failure after an edit. The two may differ in the file, the line or
 // the message, but only in one of these, as is common after an incomplete fix. Resemblance only decides which runs
-// count against a fix. To be reported as the same failure, or to be accepted, a failure must have the same identity.
+// count against a fix. To be reported as the same failure, or to be accepted, a failure must have the same
+// verdict.Identity.
 func resembles(p gotest.Package, recorded, f explore.Failure) bool {
 	a, b := verdict.Unplaced(p, &recorded), verdict.Unplaced(p, &f)
 	a.Waits, a.Phrases = b.Waits, b.Phrases
@@ -34,7 +35,8 @@ func resembles(p gotest.Package, recorded, f explore.Failure) bool {
 		recorded.Function == f.Function && a.Agrees(b) && (equalWithout(lineInKey) || equalWithout(fileInKey))
 }
 
-// sought returns the forms of the failure that is looked for.
+// sought returns the versions of the failure that is looked for: as an earlier run has reported it, and as its file
+// records it.
 func (s *session) sought() (forms []explore.Failure) {
 	if s.Seen != nil {
 		forms = append(forms, *s.Seen)
@@ -70,7 +72,8 @@ func (s *session) isVariant(f *explore.Failure) bool {
 	return !s.hasMessage(f) || verdict.Unplaced(s.pkg, f).Waits != verdict.Unplaced(s.pkg, s.stored.Failure).Waits
 }
 
-// hasMessage reports whether a failure has the recorded form of its message, or wraps that as an error.
+// hasMessage reports whether a failure's message has the same words as the recorded message, apart from its values, or
+// is an error that wraps the recorded message.
 func (s *session) hasMessage(f *explore.Failure) bool {
 	now, recorded := verdict.IdentityOf(s.pkg, f).Form, verdict.IdentityOf(s.pkg, verdict.CauseOf(s.File)).Form
 	return message.Gist{strings.Fields(now)}.Wraps(message.Gist{strings.Fields(recorded)})

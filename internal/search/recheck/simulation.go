@@ -35,7 +35,7 @@ const (
 
 // simulation is a test of package simtest. It runs with the version of that package that the code requires.
 type simulation struct {
-	marks
+	marks   // notes which lines of the failure the runs reach
 	session *session
 	binary  string
 	pkg     gotest.Package // only its path and its folders
@@ -44,6 +44,8 @@ type simulation struct {
 	took time.Duration
 }
 
+// openSimulation builds the test binary of a simulation. isCopy says that the code is a disposable copy of the user's
+// repository.
 func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, error) {
 	build := gotool.Build{Tags: s.Tags, Race: settings.DetectsDataRaces(s.File.Config)}
 	goOnPackage := func(args ...string) (string, error) {
@@ -101,7 +103,9 @@ func (m *simulation) replay(ctx context.Context, kept findings.Kept) (a Answer) 
 	case checked != nil && cmp.Or(checked.Replayed, checked.Similar) != nil:
 		f := *verdict.CauseOf(explore.File{Failure: *cmp.Or(checked.Replayed, checked.Similar)})
 		a.add(f, m.session.isWanted(f), 0, "")
-	case checked != nil && checked.Unfollowed: // That fails the test, but is usual after a fix. The searches decide.
+	// The replay passes, but its file does not fit the code. That fails the test, but is usual after a fix, so only the
+	// searches that follow decide.
+	case checked != nil && checked.Unfollowed:
 		a.Account = checked.Account
 	case checked != nil:
 		a.Account, a.Problem = checked.Account, err
@@ -166,11 +170,12 @@ func (m *simulation) answerOf(checked *reportLine, out string, failed error) Ans
 
 // reportLine is what -sim.report says about a scenario.
 type reportLine struct {
-	Scenario, Key     string
-	Runs              int
-	Account           account.Account
+	Scenario, Key string // Key is the key of the failure; empty if no run has failed
+	Runs          int
+	Account       account.Account
+	// Replayed is the failure of a replay. If the replay passes, Similar is the failure of a similar schedule, if any.
 	Replayed, Similar *explore.FileFailure
-	Unfollowed        bool
+	Unfollowed        bool // the replay passes, but its file does not fit the code
 }
 
 // run calls the test once, and returns its report of the scenario, or nil. The error has the output.

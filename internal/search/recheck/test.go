@@ -25,7 +25,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// goTest is the subject for an ordinary Go test, which does not use package simtest.
+// goTest implements subject, a built test that can be replayed and searched, for an ordinary Go test, which does not
+// use package simtest.
 type goTest struct {
 	session *session
 	engine  *search.Engine
@@ -44,6 +45,8 @@ func (s *session) searchConfig() search.Config {
 	return config
 }
 
+// openTest builds the test of the session's failure file. The build records whether runs reach the lines of the
+// failure.
 func openTest(ctx context.Context, s *session) (subject, error) {
 	config := s.searchConfig()
 	if s.isAimed {
@@ -80,7 +83,7 @@ func (t goTest) replay(_ context.Context, kept findings.Kept) Answer {
 func (t goTest) search(_ context.Context, r round) Answer {
 	again := search.Round{Base: r.seed, Seeds: r.runs, For: r.limit, Folder: r.folder, Planner: r.planner}
 	skips := skipLog{ofGroup: strings.HasPrefix(t.session.File.Scenario, search.GroupPrefix)}
-	var onTarget atomic.Int64
+	var onTarget atomic.Int64 // the number of runs that have had a delay at a line that they aimed at
 	again.Until = func(plan planner.Plan, ended run.Result) bool {
 		skips.note(ended.Verdict)
 		if r.planner != nil && provoke.IsOnTarget(plan, ended.Result) {
@@ -138,13 +141,16 @@ func (l *skipLog) addTo(a Answer) Answer {
 	return a
 }
 
+// isWanted reports whether a finding is the failure that the session looks for. An earlier release derived keys from
+// the output of tests, so if it wrote the failure file, the key that it would have given to the finding also counts.
 func (t goTest) isWanted(f explain.Finding) bool {
 	s := t.session
 	guessed := s.Seen == nil && run.HasGuessedKey(s.File)
 	return s.isWanted(*f.Failure) || guessed && t.engine.HadKey(f, s.File.Failure.Key)
 }
 
-// answerOf returns the answer of a search, which may have failed. isWanted recognizes the failure.
+// answerOf converts the result and the error of a search to an Answer. isWanted recognizes the failure that is looked
+// for.
 func answerOf(result search.Result, failed error, isWanted func(explain.Finding) bool) Answer {
 	a := Answer{Account: result.Account()}
 	for _, f := range result.Findings {

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 )
 
+// An order is one interleaving of the database statements of concurrent requests. Each result of a search is mapped to
+// the number of orders that count as evidence for a fix. Suspected means that a random run has not passed.
 func TestOrdersVerifyAFixOnlyIfAllWereRunAndNoRandomRunHasFailed(t *testing.T) {
 	for orders, want := range map[search.Orders]int{
 		{Count: 6, All: true}: 6, {Count: 6}: 0, {Count: 6, All: true, Suspected: true}: 0,

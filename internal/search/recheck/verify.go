@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// minRound is the length of the shortest search. The planner needs that many runs to combine several delays.
+	// minRound is the number of runs of the shortest search. The planner needs that many runs to combine several
+	// delays.
 	minRound = 200
 	// enoughFailures is the number of failing runs after which the measurement of a rate ends. A more exact rate would
 	// save few of the runs that a fix needs.
@@ -134,7 +135,8 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	return result, ctx.Err()
 }
 
-// search adds the new runs to what is known after the replay: aimed runs, fresh runs, and long delays.
+// search adds the new runs to what is known after the replay: aimed runs, fresh runs (ordinary runs of a new search),
+// and runs that try to break the fix with long delays.
 func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	aims, aimed := s.aim(v.Standard)
 	e.aimed = aimed
@@ -143,7 +145,8 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	} else if e.replay.Failed == 0 {
 		fmt.Fprintf(v.Progress, "the replay passes; searching for up to %s\n", textfmt.Plural(e.demand().runs(), "run"))
 	}
-	// More runs cannot remove a caveat, so a caveat ends the search as a failure does.
+	// A caveat is something that may hide the failure. More runs cannot remove a caveat, so a caveat ends the search as
+	// a failure does.
 	isDone := func(a Answer) bool { return a.Found != nil || a.Orders > 0 || !e.replay.plus(a).Caveats.None() }
 	began := time.Now()
 	aim := func(seed uint64, folder string) {
@@ -156,6 +159,8 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 			e.search, e.aimed.Runs = e.search.plus(a), e.aimed.Runs+a.runs()
 		}
 	}
+	// discount lowers a rate by the share of runs that had failed only because a delay outlasted a sleep or a timeout
+	// of the test; see discounted.
 	discount := func(rate *settings.Rate, passed int) {
 		if lower := discounted(*rate, v.waits.take().runs, passed); lower != *rate && e.search.Found == nil {
 			*rate, e.isDiscounted = lower, true
@@ -177,6 +182,7 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 			e.search = e.search.plus(v.searchUntil(ctx, s, r, func(a Answer) bool { return isDone(e.search.plus(a)) }))
 		}
 	}
+	// isOpen reports whether further runs can still change the verdict.
 	isOpen := func() bool {
 		return !isDone(e.search) && e.search.Problem == nil && e.before.IsKnown() && !e.long.Broken
 	}
@@ -202,7 +208,7 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	e.search = s.withLineCaveats(e.search)
 }
 
-// searchUntil divides the runs and the time of a round into searches, and makes them until isDone says so.
+// searchUntil divides the runs and the time of all into several searches, and runs these until isDone returns true.
 func (v *Verification) searchUntil(ctx context.Context, s *session, all round, isDone func(Answer) bool) (a Answer) {
 	a.Problem = copyCorpus(v.Corpus, all.folder+"0")
 	began := time.Now()

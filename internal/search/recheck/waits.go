@@ -22,12 +22,13 @@ import (
 // that wait. This file tells such a harmless failure from a real bug that a "fix" has only hidden behind a new or
 // longer wait.
 
-// change says what a fix has done to the waits of a run. If the waits differ in this, the highest value applies.
+// change says what a fix has done to the waits of a run. If it has changed some waits and not others, the highest value
+// applies.
 type change int
 
 const (
 	unchanged change = iota
-	unknown          // only --before can tell
+	unknown          // only a comparison with the code before the fix (--before) can tell
 	changed
 )
 
@@ -46,7 +47,7 @@ func (w OldWait) String() string {
 
 // waitsSeen is what the failing runs have shown about the waits of the test.
 type waitsSeen struct {
-	limit OldWait // zero until a run has only outlasted an unchanged wait
+	limit OldWait // the outlasted wait with the shortest delay; zero until a run has failed for that reason alone
 	runs  int     // the number of such runs that resemble the recorded failure
 	// unknownAt is the wait that the latest run has outlasted, if it is not known whether the fix has changed a wait.
 	unknownAt string
@@ -57,7 +58,7 @@ type waitJudge struct {
 	before evidence.Snapshot // the code without the fix; nil without --before
 
 	mu   sync.Mutex
-	now  evidence.Snapshot // nil until it is needed
+	now  evidence.Snapshot // the code with the fix; nil until it is needed
 	seen waitsSeen
 }
 
@@ -70,7 +71,8 @@ func (j *waitJudge) take() waitsSeen {
 	return seen
 }
 
-// outlastsOldWait implements run.Test.OutlastsOldWait.
+// outlastsOldWait implements run.Test.OutlastsOldWait: it reports whether a delay in a failing run has lasted longer
+// than a wait that the fix has not changed.
 func (s *session) outlastsOldWait(r run.Result) bool {
 	j, timeouts := s.waits, narrative.Timeouts(s.pkg, r.Result)
 	place, ok := outlastedWait(timeouts, recordedDelay(s.File.Choices))
@@ -183,8 +185,9 @@ func snapshotOf(p gotest.Package) evidence.Snapshot {
 }
 
 // discounted returns the rate of a failure without the runs that have failed only because a delay was longer than an
-// unchanged wait. The search has counted those runs as the same failure, and with them a fix would need too few runs.
-// outlasting is the number of such runs among the new runs, and passed is the number of new runs that have passed.
+// unchanged wait. The search has counted those runs as the same failure. That inflates the rate, so too few passing
+// runs would confirm a fix. outlasting is the number of such runs among the new runs, and passed is the number of new
+// runs that have passed.
 func discounted(before settings.Rate, outlasting, passed int) settings.Rate {
 	if outlasting > 0 && before.IsKnown() {
 		share := float64(outlasting) / float64(outlasting+passed)

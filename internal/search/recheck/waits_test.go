@@ -29,6 +29,7 @@ func TestA(t *testing.T) {
 }
 `
 
+// A wait is a sleep or timeout in the code of a test. Each case edits waitingTest as a fix might.
 func TestAWaitCountsAsUnchangedOnlyIfTheFixHasNotEditedIt(t *testing.T) {
 	module := t.TempDir()
 	p, path := gotest.Package{Module: module, Folder: module}, filepath.Join(module, "a_test.go")
@@ -38,7 +39,7 @@ func TestAWaitCountsAsUnchangedOnlyIfTheFixHasNotEditedIt(t *testing.T) {
 	s.File.Config = settings.Config{TestFiles: evidence.TestFilesIn(module, module)}.AddTo(nil)
 	for _, c := range []struct {
 		old, new       string
-		alone, compare change // without and with --before
+		alone, compare change // the result without and with --before, which gives the code before the fix
 	}{
 		{"", "", unchanged, unchanged},
 		{"func TestA", "func TestB() { time.Sleep(1) }\nfunc TestA", unknown, unchanged},
@@ -64,6 +65,8 @@ func TestAWaitCountsAsUnchangedOnlyIfTheFixHasNotEditedIt(t *testing.T) {
 	require.Equal(t, unknown, s.changeOf([]narrative.Timeout{ofProduct}))
 }
 
+// A failure is excused if a delay has outlasted a wait in a test file, and the delays of the originally recorded
+// failure were too short for that.
 func TestATimeoutExcusesAFailureOnlyIfTheRecordedDelaysWereShorter(t *testing.T) {
 	timeouts := []narrative.Timeout{{Stack: []overlay.Frame{{File: "a_test.go"}}, Delayed: time.Millisecond}}
 	outlasts := func(timeouts []narrative.Timeout, recorded time.Duration) bool {
@@ -77,6 +80,8 @@ func TestATimeoutExcusesAFailureOnlyIfTheRecordedDelaysWereShorter(t *testing.T)
 	require.False(t, outlasts(ofProduct, 0))
 }
 
+// The last two arguments of discounted count the runs that have failed only by such a delay, and the runs that have
+// passed.
 func TestRunsDelayedPastAnUnchangedTimeoutDoNotRaiseTheFailureRate(t *testing.T) {
 	before := settings.Rate{Failed: 30, Runs: 100}
 	require.Equal(t, before, discounted(before, 0, 200))

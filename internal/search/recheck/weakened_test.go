@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// checkingTest is a test file whose check, the call of equal in line 10, has failed. The test below edits it.
 const checkingTest = `package a
 
 const want = 2
@@ -36,6 +37,8 @@ func equal(t *testing.T, a, b int) {
 }
 `
 
+// An edit that weakens the failed check leaves the fix undecided, unless the user names a replacement check with
+// --check. An edit that only adds synchronization, or changes a message, counts as a fix.
 func TestAWeakenedCheckIsNoFix(t *testing.T) {
 	module := t.TempDir()
 	write := func(text string) {
@@ -44,6 +47,7 @@ func TestAWeakenedCheckIsNoFix(t *testing.T) {
 	write(checkingTest)
 	file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:10"}}
 	file.Config = settings.Config{Lines: evidence.Lines(file.Failure, module, module)}.AddTo(nil)
+	// First follow the lines of a failure file that has no hashes of its checks.
 	earlier := linesOf(file)
 	earlier.locate(module)
 	require.Contains(t, earlier.gapsSince(settings.TestFiles{}).Lines()[0], "--before")
@@ -58,7 +62,7 @@ func TestAWeakenedCheckIsNoFix(t *testing.T) {
 	}
 	for _, c := range []struct {
 		want Status
-		edit []string
+		edit []string // pairs of an old and a new text
 	}{
 		{Undecided, []string{"a != b", "a != b && false"}},
 		{Undecided, []string{"t.Errorf", "t.Logf"}},
@@ -124,7 +128,8 @@ func TestAnEnvironmentVariableThatATestReadsIsReportedAsNotChecked(t *testing.T)
 	require.Contains(t, gaps[0].What, `"STRESS"`)
 }
 
-func TestTheExitOfANodeInAReleasedFileIsRecognized(t *testing.T) {
+// In a failure file of an earlier release, the key of a node's exit names the node. Now it names the source line.
+func TestANodeExitStoredByAnEarlierReleaseIsRecognized(t *testing.T) {
 	const ends = "node a has ended by itself, exit code 1\n"
 	stored := explore.Failure{Key: "node a ends", Message: ends + "no settings"}
 	for message, want := range map[string]bool{"no settings": true, "it is corrupt": false} {

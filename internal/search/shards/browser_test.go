@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
 )
 
-// testdata/reader.html uses the report as a reader would, and says what it has seen. The server has no other file of
-// the merged folder, so the report must contain everything.
+// The script in testdata/reader.html operates the merged HTML report as a user would, and sends what it has seen to
+// /seen. The server serves no other file of the report's folder, so the report must be self-contained.
 func TestThePageWorksInABrowser(t *testing.T) {
 	need.RealTime(t)
 	chromium, found := browser.Find()

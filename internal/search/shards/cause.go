@@ -17,7 +17,8 @@ type Cause struct {
 	Key       string `json:"key"`
 	Invariant bool   `json:"invariant,omitempty"`
 	Function  string `json:"function,omitempty"`
-	Wording   string `json:"wording,omitempty"` // of the message; tells apart the checks that share a key
+	// The message without its variable parts; tells apart checks that share a key.
+	Wording string `json:"wording,omitempty"`
 	// Variant is a hash of what else identifies the failure of a Go test. It is empty in records before revision 7. If
 	// a later version of windtunnel compares more details of a failure, it appends a further hash.
 	Variant string `json:"variant,omitempty"`
@@ -46,7 +47,7 @@ func (c Cause) failure() explore.Failure {
 	return explore.Failure{Key: c.Key, Invariant: c.Invariant, Function: c.Function}
 }
 
-// place returns the cause without what an edit or another schedule may change: its line and its wording.
+// place returns the cause without its line number and its wording, which an edit or another schedule may change.
 func (c Cause) place() Cause {
 	f := c.failure()
 	if _, line, ok := findings.Position(&f); ok {
@@ -56,8 +57,8 @@ func (c Cause) place() Cause {
 	return c
 }
 
-// asKnownTo returns the cause with its Variant cut to the length of an earlier cause's Variant, so that the two can be
-// compared.
+// asKnownTo returns c as the version of windtunnel that recorded earlier would have seen it, so that the two can be
+// compared: if the Variant of earlier is a prefix of c's Variant, the rest is cut off.
 func (c Cause) asKnownTo(earlier Cause) Cause {
 	if strings.HasPrefix(c.Variant, earlier.Variant) {
 		c.Variant = earlier.Variant

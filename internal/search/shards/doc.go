@@ -10,8 +10,9 @@
 // their top, so a search can start in a copy of a merged folder.
 //
 // A search without shards keeps its history in record/single.json. That file and merged.json have a format and a
-// revision; what a folder of a lower revision lacks is shown as unknown. A merge that is repeated, as for a late shard,
-// replaces its night. A night's date is the start of its first shard, in UTC.
+// revision; what a folder of a lower revision lacks is shown as unknown. The history has one entry, a night, for each
+// merged search. A merge that is repeated, as for a late shard, replaces its night. A night's date is the start of its
+// first shard, in UTC.
 //
 //simvet:outside it reads and writes files
 package shards

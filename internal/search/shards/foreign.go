@@ -32,8 +32,9 @@ func checkPage(folder string) error {
 	return nil
 }
 
-// CheckCoverage returns an error if a search with coverage would replace a file in a folder that no search or merge has
-// used before. A profile does not show who has written it.
+// CheckCoverage returns an error if a search with coverage would replace a coverage profile that may be the user's own.
+// A profile does not show who has written it, so it counts as the user's unless a search or a merge has used its folder
+// before.
 func CheckCoverage(folder string) error {
 	exists := func(names ...string) bool {
 		_, err := os.Lstat(filepath.Join(folder, filepath.Join(names...)))

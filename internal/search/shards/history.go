@@ -9,10 +9,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// maxNights is the number of merges that a record remembers. Each merge counts as one night of a nightly search.
+// maxNights is the number of merges of shards that a merged folder remembers. Each merge counts as one night of a
+// nightly search.
 const maxNights = 366
 
-// History says when a finding was seen. Records before revision 2 have no dates, so their sightings are missing.
+// History says when a finding was seen. Stored records before format revision 2 have no dates, so a History lacks the
+// nights that they cover.
 type History struct {
 	First triage.Encounter `json:"first_seen,omitzero"`
 	Last  triage.Encounter `json:"last_seen,omitzero"`
@@ -51,7 +53,7 @@ func (m *Merged) addHistory(previous Merged) {
 	night, kept := m.night(), earlier[max(0, len(earlier)+1-maxNights):]
 	m.FormatRevision, m.Nights = revision, slices.Concat(kept, []triage.Night{night})
 
-	// A search with the same base seed repeats its runs, and so adds no evidence.
+	// A Call is one execution of a shard. A search with the same base seed repeats its runs, and so adds no evidence.
 	repeats := slices.ContainsFunc(m.Calls, func(c Call) bool {
 		return slices.ContainsFunc(previous.Calls, func(old Call) bool { return old.Search == c.Search })
 	})
@@ -69,13 +71,13 @@ func (m *Merged) addHistory(previous Merged) {
 			f.Prior = f.pooledRate()
 		}
 		f.Last = m.encounter(*f, night)
-		if m.has(f.Since) {
+		if m.has(f.Since) { // The finding is new in this merge.
 			f.First, f.Before = f.Last, commitBefore(earlier, f.Last.Commit)
 		}
 	}
 }
 
-// night sums up the merge, apart from its code coverage.
+// night returns the summary of this merge, without its code coverage.
 func (m *Merged) night() triage.Night {
 	n := triage.Night{
 		Number: m.Number, Runs: m.Tally.Runs(), Orders: m.Tally.orders(), Incomplete: len(m.incomplete()) > 0,
@@ -100,6 +102,7 @@ func (m *Merged) night() triage.Night {
 	if slices.ContainsFunc(calls, func(c Call) bool { return c.Started.IsZero() }) {
 		n.CPUSeconds = 0
 	}
+	// A goal is something that some run should reach, such as a coverage state. rank turns a bool into 0 or 1.
 	before := m.Earlier.goals()
 	for g, reached := range m.Tally.goals() {
 		n.Goals.Total++

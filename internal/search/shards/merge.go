@@ -80,7 +80,9 @@ func (m Merge) sorted() []string {
 	return slices.Compact(folders)
 }
 
-// candidates returns the failures of a shard. A failure whose file is damaged still counts.
+// candidates returns the failures of a shard, of which the merge keeps the simplest for each finding. size orders them:
+// by the number of choices, then shrunk before unshrunk, then by steps. A failure without a readable file still counts,
+// but comes last.
 func (s shard) candidates() (all []candidate, damaged []string) {
 	for _, f := range s.Failures {
 		c := candidate{Failure: f, call: s.Call, size: []int{2}, previousKeys: s.previousKeys(f)}
@@ -130,10 +132,10 @@ func (m Merge) previous(shards []shard) (Merged, error) {
 	return last, nil
 }
 
-// The suffixes of the files of a finding: first the files that a search writes, then all other files.
+// The extensions of the files of a finding.
 var (
-	copiedEndings = []string{".html", ".log", ".json"}
-	issueEndings  = []string{".txt", ".issue"}
+	copiedEndings = []string{".html", ".log", ".json"} // written by a search, and copied by the merge
+	issueEndings  = []string{".txt", ".issue"}         // for the finding's issue in the tracker; see .ci/open-issues
 )
 
 // Write writes the merged folder: the files of each finding, the corpus, the coverage profile, the HTML report and the

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// Merged is the result of a merge.
+// Merged is the result of merging the output folders of the shards of a search. A Call is one execution of a shard.
 type Merged struct {
 	Format         int    `json:"format"`
 	FormatRevision int    `json:"revision,omitempty"`
@@ -24,7 +24,7 @@ type Merged struct {
 	Tally    Tally           `json:"tally"`
 	Earlier  Tally           `json:"earlier"`          // the sum of all earlier merges
 	Account  account.Account `json:"account,omitzero"` // the sum of the shards
-	// Nights sums up each merge of the folder. The last element is this merge.
+	// Nights has a summary of each merge of the folder, usually one a night. The last element is this merge.
 	Nights []triage.Night `json:"nights,omitempty"`
 	// Code is the code coverage of each package, the lowest first.
 	Code []triage.Package `json:"code_coverage,omitempty"`
@@ -41,7 +41,7 @@ func (m *Merged) validate() error {
 	return nil
 }
 
-// Status compares a finding with the merge before.
+// Status says how a finding compares with the previous merge.
 type Status string
 
 // New and Known findings fail a merge.
@@ -106,9 +106,9 @@ type candidate struct {
 	Failure
 	call Call
 	path string // of its file; empty if it has none that can be read
-	size []int  // lower is simpler
+	size []int  // the size of the failure, compared element by element; lower is simpler
 
-	previousKeys []string // see Renaming
+	previousKeys []string // the keys that earlier releases gave this failure; see Renaming
 }
 
 // combine merges the shards and their failures. previous is the last merge, or the zero value. accepted has reasons by
@@ -116,7 +116,7 @@ type candidate struct {
 func combine(shards []shard, failures []candidate, previous Merged, accepted map[string]string) Merged {
 	m := Merged{Format: format, Number: previous.Number, Earlier: previous.Earlier}
 	shards = slices.SortedFunc(slices.Values(shards), compareShards)
-	passed := map[string]string{} // a call that has replayed each file without its failure
+	passed := map[string]string{} // by failure file: the ID of a call whose replay of it had no such failure
 	for i, s := range shards {
 		m.Calls = append(m.Calls, s.Call)
 		// A repeated call of a shard has the same runs, so only its first call counts.
@@ -175,6 +175,7 @@ func compareShards(a, b shard) int {
 	)
 }
 
+// rank returns 1 for true and 0 for false, for sorting and counting.
 func rank(later bool) int {
 	if later {
 		return 1

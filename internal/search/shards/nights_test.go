@@ -20,12 +20,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// sampleBug is a bug of a made-up shop, which exists from one night until another.
+// sampleBug is a bug of a made-up shop, whose tests are searched every night. The bug exists from one night until
+// another.
 type sampleBug struct {
 	test, key, message string
 	invariant          bool
-	from, until, runs  int
-	accepted           string
+	from, until, runs  int    // the first and the last night, and the failing runs of each shard
+	accepted           string // the reason for which the failure is accepted, if it is
 }
 
 const shop = "example.com/shop/"
@@ -44,7 +45,7 @@ func commitOf(night int) string {
 
 // sampleRecord returns what one of two shards has covered in a night.
 func sampleRecord(night, index int) Record {
-	late := 400 / (night + 1)
+	late := 400 / (night + 1) // the new coverage late in the search, which falls from night to night
 	r := Record{Format: format, FormatRevision: revision, Call: Call{
 		ID: fmt.Sprintf("%d-%d", night, index), Search: Search{"test", "./...", uint64(night)}, Shard: Shard{index, 1},
 		Done: true, Seconds: 3600, CPUSeconds: 13900, LateFeatures: &late,
@@ -79,7 +80,7 @@ func (bug sampleBug) add(t testing.TB, r *Record, folder string) {
 	require.NoError(t, err)
 	var diagram bytes.Buffer
 	require.NoError(t, timeline.WritePage(&diagram, story.Story{Outcome: o}, file))
-	// A test cannot look into the sandbox of a diagram, so the diagram says what it shows.
+	// A browser test cannot look into the sandboxed frame of a diagram, so the diagram posts its message to the page.
 	diagram.WriteString(`<script>top.postMessage(document.getElementById("message").textContent, "*")</script>`)
 	require.NoError(t, os.WriteFile(findings.Beside(path, ".html"), diagram.Bytes(), 0o600))
 	r.Failures = append(r.Failures, Failure{
@@ -104,7 +105,7 @@ func sampleNight(t testing.TB, night int, last *Merged, bugs []sampleBug) (folde
 			}
 		}
 		for _, f := range last.Findings {
-			r.Passed = append(r.Passed, f.File) // A pass counts only for findings that no run has.
+			r.Passed = append(r.Passed, f.File) // The merge ignores this pass if a run has had the failure again.
 		}
 		writeShard(t, folder, r)
 		profile := fmt.Sprintf("mode: set\n%[1]sorders/a.go:1.1,2.2 %d 1\n%[1]sorders/a.go:3.1,4.2 %[3]d 0\n",

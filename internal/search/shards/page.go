@@ -21,7 +21,8 @@ func (m *Merged) Page() string { return filepath.Join(m.folder, pageFile) }
 
 func (m *Merged) html(out io.Writer) error { return m.page().Write(out) }
 
-// page returns what the HTML report shows.
+// page returns what the HTML report shows. Merged has the merged results of the shards of a search: a Call is one
+// execution of a shard, and a Night is one merge into the folder, as by a nightly CI job.
 func (m *Merged) page() triage.Page {
 	undecided, notStarted := m.problems()
 	p := triage.Page{
@@ -102,7 +103,7 @@ func pageTest(name string, c Counts) triage.Test {
 	test := triage.Test{Name: name, Runs: c.Runs, Orders: c.Orders, NotSearched: c.NotSearched}
 	for _, times := range c.States {
 		test.States.Total++
-		test.States.Count += rank(times > 0)
+		test.States.Count += rank(times > 0) // rank converts a bool to 0 or 1
 	}
 	for _, kind := range slices.Sorted(maps.Keys(c.Faults)) {
 		effective := triage.Fraction{Count: int(c.Faults[kind].Effective), Total: int(c.Faults[kind].Injected)}

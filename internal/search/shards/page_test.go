@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// pageText returns the HTML report in a folder.
 func pageText(t *testing.T, folder string) string {
 	text, err := os.ReadFile(filepath.Join(folder, pageFile))
 	require.NoError(t, err)
@@ -171,7 +172,7 @@ func TestTheRevisionIsReadFromGit(t *testing.T) {
 	require.Zero(t, parseStatus("# branch.oid (initial)\n"))
 }
 
-// The sample was written by that release: a merge with one finding, and a shard of the next night.
+// The sample was written by release 0a92090c: a merge with one finding, and a shard of the next night.
 func TestAFolderOfRelease0a92090cIsMerged(t *testing.T) {
 	const sample = "../../../testdata/released/0a92090c/sim"
 	out := t.TempDir()
@@ -185,7 +186,10 @@ func TestAFolderOfRelease0a92090cIsMerged(t *testing.T) {
 	require.Contains(t, pageText(t, out), " GOOD HEAD</code>")
 }
 
-// The sample has the records and failure files of the seventh night: its merge, one shard, and a single search.
+// This test and the following tests read a stored sample of one revision of the record format; with -record, they write
+// it first.
+//
+// This sample has the records and failure files of the seventh night: its merge, one shard, and a single search.
 func TestRecordsOfRevision2AreRead(t *testing.T) {
 	sample := cmp.Or(need.Record(), "testdata/revision2")
 	if need.Record() != "" {
@@ -214,7 +218,7 @@ func TestRecordsOfRevision2AreRead(t *testing.T) {
 	require.Len(t, last.Findings, 3)
 }
 
-// The sample has the record of a shard with a run in doubt, and the record of its merge.
+// The sample has the record of a shard with a run that failed but did not fail again, and the record of its merge.
 func TestRecordsOfRevision5KeepTheirAccounts(t *testing.T) {
 	want := account.Account{Started: 95999, Passed: 95999}.Plus(account.OfAside(account.NotRepeated, 1))
 	want.AddGap("races on plain variables", "--race")
@@ -260,7 +264,7 @@ func TestRecordsOfRevision6DrawTheirRacesSideBySide(t *testing.T) {
 	}
 }
 
-// The sample has the record of a search in which two rows of a table fail at one line.
+// The sample has the record of a search in which two cases of a table-driven test fail at one line. Each is a variant.
 func TestVariantsOfRevision7AreSeparateFindings(t *testing.T) {
 	sample := filepath.Join(cmp.Or(need.Record(), "testdata"), "revision7")
 	if need.Record() != "" {
@@ -278,7 +282,8 @@ func TestVariantsOfRevision7AreSeparateFindings(t *testing.T) {
 	require.Equal(t, []int{1, 1}, []int{m.Count(Known), m.Count(New)}, "an earlier finding stands for one variant")
 }
 
-// The sample has the record of the first of two shards, whose runs have passed although their requests never met.
+// The sample has the record of the first of two shards of windtunnel races. Its runs have passed, but their requests
+// never overlapped, so no group counts as searched.
 func TestRecordsOfRevision8NeedASearchedGroup(t *testing.T) {
 	write := func(folder, journey string, shard Shard, noGroup bool) string {
 		writeShard(t, folder, Record{Format: format, FormatRevision: revision, Call: Call{
@@ -299,7 +304,8 @@ func TestRecordsOfRevision8NeedASearchedGroup(t *testing.T) {
 	require.Equal(t, exitcode.OK, codeWith(write(t.TempDir(), "a.yaml", Shard{1, 1}, false)))
 }
 
-// The sample has the record of a search in which one group has had only orders, and another was not sent.
+// The sample has the record of a search in which one group was searched only by orders of its database statements,
+// without runs, and another group was not sent.
 func TestRecordsOfRevision9CountOrdersAsSearchedButNotAsRuns(t *testing.T) {
 	sample := filepath.Join(cmp.Or(need.Record(), "testdata"), "revision9")
 	if need.Record() != "" {

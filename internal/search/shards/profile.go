@@ -32,7 +32,7 @@ type profile struct {
 	counts map[block]int
 }
 
-// mergeProfiles writes the sum of the shards' coverage profiles, and adds it to the merge.
+// mergeProfiles writes the sum of the shards' coverage profiles to m's folder, and records the coverage in m.
 func (m *Merged) mergeProfiles(folders []string) error {
 	p, failed := sumProfiles(folders)
 	if len(p.counts) == 0 {
@@ -42,7 +42,7 @@ func (m *Merged) mergeProfiles(folders []string) error {
 	return errors.Join(failed, outfile.Write(filepath.Join(m.folder, summedProfileFile), p.encode()))
 }
 
-// setCode sets the code coverage of the merge, and of its entry in Merged.Nights.
+// setCode sets the code coverage of this merge, and of its entry in Merged.Nights, the history of merges.
 func (m *Merged) setCode(packages []triage.Package) {
 	var all triage.Fraction
 	for _, p := range packages {
@@ -83,6 +83,7 @@ func (p profile) packages() (all []triage.Package) {
 	statements := map[string]triage.Fraction{}
 	for b, count := range p.counts {
 		sum := statements[path.Dir(b.file)]
+		// rank converts a bool to 0 or 1.
 		sum.Count, sum.Total = sum.Count+b.NumStmt*rank(count > 0), sum.Total+b.NumStmt
 		statements[path.Dir(b.file)] = sum
 	}

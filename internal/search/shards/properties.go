@@ -11,12 +11,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/triage"
 )
 
-// properties returns every invariant and assertion, with what the runs of this merge have shown about it.
+// properties returns every invariant and assertion, with what the runs of the merged shards have shown about it.
 func (m *Merged) properties() []triage.Property {
 	var all []triage.Property
 	for _, name := range slices.Sorted(maps.Keys(m.Tally.Invariants)) {
 		all = append(all, m.Tally.judgeInvariant(name))
 	}
+	// undecided has, by the name of a cluster's check, the number of runs in which that check had no verdict.
 	counts, undecided := slices.Concat(m.Tally.Assertions, m.Tally.Checks), map[string]int{}
 	for _, c := range counts {
 		if name, ok := c.Undecided(); ok {

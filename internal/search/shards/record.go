@@ -31,9 +31,9 @@ const revision = 9
 // failure file.
 const (
 	recordFolder = "record"
-	searchFile   = "search.json"
-	mergedFile   = "merged.json"
-	singleFile   = "single.json"
+	searchFile   = "search.json" // the Record of a shard
+	mergedFile   = "merged.json" // the result of a merge of shards
+	singleFile   = "single.json" // the result of a search without shards
 )
 
 // maxRecordBytes limits the size of a record that is read.
@@ -50,7 +50,7 @@ func (s Search) String() string {
 	return fmt.Sprintf("%s, base seed %d", strings.TrimSpace(s.Command+" "+s.Selection), s.Base)
 }
 
-// Call is one execution of a shard.
+// Call is one invocation of a search command as a shard.
 type Call struct {
 	ID string `json:"id"` // random
 	Search
@@ -68,11 +68,12 @@ type Call struct {
 	// OnlySkips reports that the call has searched only the tests that a code change affects, and that all of these
 	// have skipped themselves.
 	OnlySkips bool `json:"only_skips,omitempty"`
-	// NoGroupSearched reports that no run of a call of windtunnel races could have shown a race, even if some passed.
+	// NoGroupSearched reports that the command was windtunnel races, and that none of its runs could have shown a race,
+	// even if some passed.
 	NoGroupSearched bool `json:"no_group_searched,omitempty"`
 	// Tests is a hash of the list that the shards have divided. It is empty for sim, and before revision 5.
 	Tests string `json:"tests_hash,omitempty"`
-	// Account says how its runs have ended. It is missing if the call was killed, or is of an earlier revision.
+	// Account says how the call's runs have ended. It is missing if the call was killed, or before revision 5.
 	Account account.Account `json:"account,omitzero"`
 }
 
@@ -98,7 +99,7 @@ type Failure struct {
 	Race *triage.Race `json:"race,omitempty"` // nil unless the failure is of a Go test without a cluster
 }
 
-// Record is the latest call in the folder of a shard.
+// Record describes the latest call in the folder of a shard, and what it has found.
 type Record struct {
 	Format         int `json:"format"`
 	FormatRevision int `json:"revision,omitempty"`

@@ -25,7 +25,7 @@ const saveEvery = 2 * time.Second
 type Recorder struct {
 	folder  string
 	started time.Time
-	earlier []string      // the scenarios that have had findings
+	earlier []string      // the scenarios with findings from earlier searches in the folder
 	changed chan struct{} // a failure should be saved at once
 	stop    chan struct{}
 	saving  sync.WaitGroup
@@ -35,8 +35,8 @@ type Recorder struct {
 
 	mu              sync.Mutex // guards what follows
 	record          Record
-	savers          []func() error
-	finalAssertions bool
+	savers          []func() error // see OnSave
+	finalAssertions bool           // SetAssertions has been called
 }
 
 // Begin replaces the record of a folder by the record of a new Call, which is one execution of the shard. The old

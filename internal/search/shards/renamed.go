@@ -9,14 +9,14 @@ type Renaming struct {
 	Previous []string `json:"former"`
 }
 
-// Renamed records the former keys of a failure, by which a merge finds its earlier finding.
+// Renamed records the previous keys of a failure, by which a merge finds its earlier finding.
 func (r *Recorder) Renamed(renaming Renaming) {
 	if len(renaming.Previous) > 0 {
 		r.update(func(record *Record) { record.Renamed = append(record.Renamed, renaming) })
 	}
 }
 
-// previousKeys returns the former keys of a failure of the record.
+// previousKeys returns the previous keys of a failure of the record.
 func (r *Record) previousKeys(f Failure) (keys []string) {
 	for _, renaming := range r.Renamed {
 		if renaming.Scenario == f.Scenario && renaming.Key == f.Cause.Key {
@@ -31,5 +31,5 @@ func (c candidate) hadKeyOf(old Finding) bool {
 	return c.Scenario == old.Scenario && slices.Contains(c.previousKeys, old.Cause.Key)
 }
 
-// renames reports whether the failure is the replay of a finding, under another key.
+// renames reports whether the failure is the replay of a finding's file, which now fails under another key.
 func (c candidate) renames(old Finding) bool { return c.File == old.File && c.hadKeyOf(old) }

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
+// A new version of windtunnel may compute another key for the same failure. Each failure also has the keys that
+// earlier versions gave it, by which it is matched with the findings of the previous report.
 func TestAFindingKeepsItsStatusWhenAnUpgradeChangesItsKey(t *testing.T) {
 	at := func(key, file string, keys ...string) candidate {
 		return candidate{
@@ -51,6 +53,7 @@ func TestAFindingKeepsItsStatusWhenAnUpgradeChangesItsKey(t *testing.T) {
 	}
 }
 
+// Each Call is the execution of one shard. OnlySkips says that all tests affected by a code change have skipped.
 func TestAMergeWithoutRunsPassesOnlyIfAllAffectedTestsSkip(t *testing.T) {
 	m := Merged{Calls: []Call{{OnlySkips: true}, {}}}
 	m.Tally.addCounts("a.TestA", Counts{NotSearched: "skipped: no database"})

@@ -13,11 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
-// Limits of the lists in reports. The record has the complete lists.
+// Limits of the lists in reports. The JSON record of the merge has the complete lists.
 const (
-	maxSightings = 10
-	maxShardList = 8
-	maxGaps      = 20
+	maxSightings = 10 // scenarios in which a finding was seen
+	maxShardList = 8  // shards for each of these scenarios
+	maxGaps      = 20 // things that no run has covered
 )
 
 // where says where a finding was seen, in lines.
@@ -117,7 +117,7 @@ func (m *Merged) gaps() []string {
 	return lines
 }
 
-// incomplete returns all that has prevented a verdict.
+// incomplete returns the problems that have prevented a verdict.
 func (m *Merged) incomplete() []string {
 	undecided, notStarted := m.problems()
 	return slices.Concat(m.Missing, notStarted, undecided)
@@ -140,7 +140,7 @@ func (m *Merged) Text(out io.Writer) {
 	fmt.Fprintln(out, strings.Join(m.totals(), "\n"))
 }
 
-// JSON writes the record.
+// JSON writes the complete record of the merge.
 func (m *Merged) JSON(out io.Writer) error {
 	text, err := encode(m)
 	if err == nil {
@@ -149,7 +149,7 @@ func (m *Merged) JSON(out io.Writer) error {
 	return err
 }
 
-// Report returns the merge for CI systems.
+// Report returns the result of the merge as a report for CI systems.
 func (m *Merged) Report() findings.Report {
 	const class = "windtunnel.merge"
 	report := findings.Report{

@@ -10,8 +10,9 @@ import (
 // maxShards is the largest number of shards of a search.
 const maxShards = 10_000
 
-// Shard is one of the parts of a search. The zero value is the whole search, like 1/1.
-type Shard struct{ index, others int } // index is from 0
+// Shard is one of the independent processes among which a search is divided. The zero value is the whole search, like
+// 1/1.
+type Shard struct{ index, others int } // index counts from 0; others is the number of other shards
 
 // Count returns the number of shards of the search.
 func (s Shard) Count() int { return s.others + 1 }
@@ -31,9 +32,9 @@ func (s *Shard) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Base returns the base seed of the shard, given the base seed of the search. The first shard uses the search's seed.
-// The other shards' seeds come from streams that explore.SeedAt never uses, so two shards share a seed only as often as
-// two random numbers of 53 bits are equal.
+// Base returns the base seed of the shard, from which the seeds of its runs are derived, given the base seed of the
+// search. The first shard uses the search's seed. The other shards' seeds come from PCG streams that explore.SeedAt
+// never uses, so two shards share a seed only as often as two random numbers of 53 bits are equal.
 func (s Shard) Base(search uint64) uint64 {
 	if s.index == 0 {
 		return search

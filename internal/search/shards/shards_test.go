@@ -24,10 +24,11 @@ func TestAShardIsWrittenAsIndexSlashCount(t *testing.T) {
 	}
 }
 
+// The fields of a Shard are its index from 0, and the number of other shards.
 func TestShardsShareNoSeed(t *testing.T) {
 	require.Equal(t, uint64(7), Shard{}.Base(7))
 	seen := map[uint64]bool{}
-	for base := range uint64(3) { // as the numbers of successive nights
+	for base := range uint64(3) { // as if each nightly search had the next base seed
 		for index := range 200 {
 			for run := range 100 {
 				seed := explore.SeedAt(Shard{index, 199}.Base(base+1), run)
@@ -59,6 +60,7 @@ func TestShardsShareTheTestsEvenly(t *testing.T) {
 	}
 }
 
+// Failures of different scenarios count as one cause only if they clearly are the same.
 func TestCausesAreKeptDistinctInDoubt(t *testing.T) {
 	type f = explore.Failure
 	for _, c := range []struct {
@@ -81,7 +83,7 @@ func TestCausesAreKeptDistinctInDoubt(t *testing.T) {
 	}
 }
 
-// Two lines are inserted above two bugs, so that the first is where the second was.
+// Two lines are inserted above two bugs, so that the first bug is now at the line where the second was.
 func TestAFindingFollowsItsFileWhenLinesMove(t *testing.T) {
 	at := func(line, file string) Failure {
 		return Failure{Cause: Cause{Key: "panic at a.go:" + line}, File: file}
@@ -119,7 +121,7 @@ func TestCountsAddUpOverSearchesButARepeatedSearchCountsOnce(t *testing.T) {
 	}, call(2))
 }
 
-// largeShard writes a shard of 130 scenarios with 20 failures.
+// largeShard writes the results of a shard with 130 scenarios and 20 failures.
 func largeShard(b *testing.B, folder string, shard Shard) {
 	r, err := Begin(folder, Search{Command: "sim", Base: 1}, shard)
 	require.NoError(b, err)

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 )
 
-// single is the last search without shards in a folder, as a merge of that one record. Its findings keep the names
-// that the search has given to their files.
+// single is the record of the last search without shards in a folder, in the format of a merge of shards. Its findings
+// keep the names that the search has given to their files.
 type single struct{ Merged }
 
 func (s *single) validate() error {
@@ -43,7 +43,7 @@ func writeSinglePage(s shard, started time.Time) error {
 	var failed error
 	const timestampResolution = 2 * time.Second
 	if info, err := os.Stat(filepath.Join(s.folder, profileFile)); err == nil &&
-		// A profile from before the start comes from an earlier search.
+		// A coverage profile from before the start comes from an earlier search.
 		info.ModTime().After(started.Add(-timestampResolution)) {
 		var p profile
 		p, failed = sumProfiles([]string{s.folder})
@@ -56,8 +56,8 @@ func writeSinglePage(s shard, started time.Time) error {
 	return errors.Join(failed, err, outfile.Fill(m.Page(), m.html))
 }
 
-// previousSingle returns the newest record in a folder: of its last search, or of a merge that was copied there.
-// Findings whose file somebody has removed are left out.
+// previousSingle returns the newest record in a folder: the record of its last search, or of a merge of shards that was
+// copied there. Findings whose file somebody has removed are left out.
 func previousSingle(folder string) (Merged, error) {
 	var (
 		last   Merged

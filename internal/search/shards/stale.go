@@ -25,8 +25,9 @@ func staleIn(shards []shard, f Finding) (call, why string) {
 	return "", ""
 }
 
-// nameAsMerged also lists each file that the shard has replayed under the file's name in the merged folder. The names
-// differ if a shard keeps its own folder from night to night.
+// nameAsMerged adds to s.Stale and s.Passed the names that the replayed failure files have in the merged folder, whose
+// findings are in previous. These names differ from the shard's names if the shard keeps its own folder from one search
+// to the next.
 func (s *shard) nameAsMerged(previous []Finding) {
 	replayed := map[string]string{}
 	for name := range s.Stale {

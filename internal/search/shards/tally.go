@@ -23,8 +23,9 @@ type Tally struct {
 
 // Counts is what the runs of one scenario or test have covered.
 type Counts struct {
-	Runs        int               `json:"runs"`
-	Orders      int               `json:"orders,omitempty"` // of windtunnel races; Runs does not include them
+	Runs int `json:"runs"`
+	// Counts the orders of windtunnel races; Runs does not include them.
+	Orders      int               `json:"orders,omitempty"`
 	States      map[string]uint64 `json:"states,omitempty"` // how often each was reached
 	Faults      map[string]Fault  `json:"faults,omitempty"` // by kind
 	NotSearched string            `json:"not_searched,omitempty"`
@@ -58,8 +59,8 @@ func CountsOf(o explore.Outcome) Counts {
 	return c
 }
 
-// Demanded returns a tally with the count 0 for each goal that runs should reach: the demands of each scenario, and the
-// rare branches.
+// Demanded returns a tally with the count 0 for each goal that runs should reach: the coverage states and faults that
+// each scenario demands, and the rare branches.
 func Demanded(demands map[string]explore.Demands, rare []string) Tally {
 	var t Tally
 	for scenario, d := range demands {

@@ -15,8 +15,8 @@ const (
 	maxDiagramBytes = 32 << 20 // of one diagram, uncompressed
 )
 
-// diagrams holds the HTML pages of findings, compressed. They have the same styles and scripts, so each page is cut
-// into parts, and equal parts are stored once.
+// diagrams holds the diagrams of findings, compressed. A diagram is an HTML page that shows a failing run. All pages
+// have the same styles and scripts, so each page is cut into parts, and equal parts are stored once.
 type diagrams struct {
 	Parts [][]byte         `json:"parts"` // gzip
 	Pages map[string][]int `json:"pages"` // the indexes of the parts of each finding's page
@@ -27,8 +27,8 @@ type diagrams struct {
 
 var partBoundary = regexp.MustCompile(`</?(?:script|style)`)
 
-// packDiagrams reads the diagrams of findings in their order, until they have room bytes. omitted has the findings
-// whose diagram exists and is not included.
+// packDiagrams reads the diagrams of findings in their order, until their compressed size reaches room bytes. omitted
+// has the IDs of the findings whose diagram exists and is not included.
 func packDiagrams(findings []Finding, room int) (packed diagrams, omitted map[string]bool) {
 	packed = diagrams{Pages: map[string][]int{}, index: map[[sha256.Size]byte]int{}, room: room}
 	omitted = map[string]bool{}

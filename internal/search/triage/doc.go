@@ -1,5 +1,5 @@
-// Package triage writes report.html, the triage report of a merge or of a single search: the verdict, the findings,
-// the invariants and assertions, the coverage, and plots over the nights.
+// Package triage writes report.html, the triage report of a single search or of a search's merged shards: the verdict,
+// the findings, the invariants and assertions, the coverage, and plots of successive nightly searches.
 //
 // The report of one search opens with its failures, and leaves out what it has no data for. FailurePage is the page of
 // a single failure.

@@ -60,7 +60,8 @@ func (r Revision) String() string {
 // Short returns the first digits of the commit.
 func (r Revision) Short() string { return r.Commit[:min(len(r.Commit), 8)] }
 
-// CPU returns the CPU time of the night, which is one merge or search.
+// CPU returns the CPU time of the night. A night is one search, or the merged shards of one search, as in a nightly CI
+// job.
 func (n Night) CPU() string {
 	switch s := n.CPUSeconds; {
 	case s == 0:
@@ -74,10 +75,10 @@ func (n Night) CPU() string {
 	}
 }
 
-// Day returns the day of the night, or its number if the day is not known.
+// Day returns the date of the night, or the night's number if the date is not known.
 func (n Night) Day() string { return day(n.Started, n.Number, "Jan 2") }
 
-// Day returns the date of the encounter.
+// Day returns the date of the encounter, which is a night on which a finding was seen.
 func (e Encounter) Day() string { return day(e.Time, e.Night, time.DateOnly) }
 
 func day(t time.Time, night int, layout string) string {

@@ -27,29 +27,31 @@ type Revision struct {
 	Modified bool   `json:"modified,omitempty"` // tracked files differ from the commit
 }
 
-// Night sums up one merge or search.
+// Night sums up one search, or the merged shards of one search. It is named after the usual nightly search in CI.
 type Night struct {
 	Number   int       `json:"number"`
 	Started  time.Time `json:"started,omitzero"`
 	Revision           // zero if the shards ran on different revisions
 	Runs     int       `json:"runs"`
-	Orders   int       `json:"orders,omitempty"` // of windtunnel races; Runs does not include them
-	// CPUSeconds is the sum over the shards, or 0 if one of them has not measured it.
+	Orders   int       `json:"orders,omitempty"` // interleavings tried by windtunnel races; Runs does not include them
+	// CPUSeconds is the sum over the shards, or 0 if any shard has not measured it.
 	CPUSeconds float64 `json:"cpu_seconds,omitempty"`
 	Incomplete bool    `json:"incomplete,omitempty"` // a shard is missing, or runs have no verdict
 
+	// These are the numbers of findings with each status.
 	New      int `json:"new"`
 	Known    int `json:"known"`
 	Accepted int `json:"accepted"`
 	Stale    int `json:"stale,omitempty"`
 	Gone     int `json:"gone"`
 
-	Goals      Fraction `json:"goals"`      // states, kinds of faults, rare branches and assertions
-	Statements Fraction `json:"statements"` // zero without --cover
+	// How many coverage states, kinds of faults, rare branches and assertions were reached.
+	Goals      Fraction `json:"goals"`
+	Statements Fraction `json:"statements"` // statement coverage; zero without --cover
 	// FirstReached is the number of goals that no earlier night has reached.
 	FirstReached int `json:"first_reached"`
-	// LateFeatures is the number of features that were new to a test after its first EarlyRuns runs, summed over the
-	// shards. It is nil if they have not measured it.
+	// LateFeatures is the number of coverage features that a test first showed after its first EarlyRuns runs, summed
+	// over the shards. It is nil if the shards have not measured it.
 	LateFeatures *int `json:"late_features,omitempty"`
 }
 
@@ -121,10 +123,10 @@ type Property struct {
 type Test struct {
 	Name        string
 	Runs        int
-	Orders      int
-	States      Fraction
+	Orders      int      // as in Night
+	States      Fraction // the coverage states that were reached
 	Faults      []string // for each kind, how often it took effect
-	NotSearched string
+	NotSearched string   // why the test was not searched; empty if it was
 }
 
 // Tonight returns the night of this report.
@@ -133,7 +135,7 @@ func (p Page) Tonight() Night { return p.Nights[len(p.Nights)-1] }
 // IsSingle reports whether the page is of one search, without shards and without earlier nights.
 func (p Page) IsSingle() bool { return len(p.Nights) == 1 && p.Shards == 1 && len(p.Missing) == 0 }
 
-// HasFaults reports whether a test has states or faults. Ordinary Go tests have neither.
+// HasFaults reports whether any test has coverage states or faults. Ordinary Go tests have neither.
 func (p Page) HasFaults() bool {
 	return slices.ContainsFunc(p.Tests, func(t Test) bool { return t.States.Total+len(t.Faults) > 0 })
 }

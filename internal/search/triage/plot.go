@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// maxPlotted is the most nights that a plot shows. A night is one merge or search.
+// maxPlotted is the largest number of nights that a plot shows. A Night sums up one search, usually the nightly search
+// in CI.
 const maxPlotted = 60
 
 // plot shows some series over the nights. Its coordinates are percentages of its width and height.
@@ -19,9 +20,9 @@ type plot struct {
 
 // series is a line or, in a stacked plot, a part of each bar.
 type series struct {
-	Name, Class string
+	Name, Class string // Class is the CSS class
 	Line, Bars  string // SVG paths
-	Dots        string
+	Dots        string // an SVG path with a dot for each value
 
 	value func(Night) (v float64, measured bool)
 }
@@ -39,7 +40,9 @@ type column struct {
 	Incomplete bool
 }
 
-// Plots returns the plots of findings, of coverage, and of newly found coverage.
+// Plots returns the plots of findings, of coverage, and of newly found coverage. Goals are the coverage states, kinds
+// of faults, rare branches and assertions that runs should reach. Features are the coverage signals that guide a
+// search.
 func (p Page) Plots() []plot {
 	nights := p.Nights[max(0, len(p.Nights)-maxPlotted):]
 	count := func(name, class string, of func(Night) int) series {

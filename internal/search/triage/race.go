@@ -9,10 +9,12 @@ import (
 
 // Race explains the failure of a Go test by the steps of its goroutines.
 type Race struct {
-	Key          string `json:"key"`
-	Message      string `json:"message"`
-	LikelyIn     string `json:"likely_in,omitempty"` // "product" or "test"; only before revision 7
-	Suspect      string `json:"suspect"`             // a sentence about the cause, or empty
+	Key     string `json:"key"`
+	Message string `json:"message"`
+	// LikelyIn guesses where the bug is: "product" or "test". Only records that were stored before revision 7 of their
+	// format (see package shards) have it.
+	LikelyIn     string `json:"likely_in,omitempty"`
+	Suspect      string `json:"suspect"` // a sentence about the cause, or empty
 	Confirmation string `json:"confirmation,omitempty"`
 	Steps        []Step `json:"steps,omitempty"`
 	Passing      []Step `json:"passing_steps,omitempty"` // the order in which the test passes
@@ -25,7 +27,7 @@ type Step struct {
 	Text      string   `json:"text,omitempty"`
 	Mark      string   `json:"mark,omitempty"` // "delayed", "overtakes", "still waits" or "fails"
 	Notes     []string `json:"notes,omitempty"`
-	Essential bool     `json:"essential,omitempty"`
+	Essential bool     `json:"essential,omitempty"` // a report shows this step first, and the others on request
 }
 
 // lanes is a table with a column for each goroutine, and a row for each step.

@@ -8,14 +8,14 @@ import (
 // Verdict is the headline of a report.
 type Verdict struct {
 	Class   string // its colour: "bad", "warn" or "good"
-	Word    string
+	Word    string // the verdict itself, such as "Passed"
 	Reasons string
 }
 
 // Verdict judges the latest merge or search. It is "Passed" only if all shards have finished, and their runs have
 // reached every coverage goal.
 func (p Page) Verdict() Verdict {
-	night := p.Tonight()
+	night := p.Tonight() // the totals of the latest merge or search
 	var reasons []string
 	add := func(applies bool, reason string) bool {
 		if applies {

@@ -22,7 +22,7 @@ var (
 	script string
 )
 
-// parse parses a page, which may draw a Race.
+// parse parses the HTML template of a page together with raceTemplate, which the page may call to draw a Race.
 func parse(page string) (*template.Template, error) {
 	return template.New("page").Funcs(template.FuncMap{
 		"number": number, "plural": plural, "clip": clip, "short": withoutPackagePath,
@@ -30,7 +30,7 @@ func parse(page string) (*template.Template, error) {
 	}).Parse(raceTemplate + page)
 }
 
-// Write writes the report. The same page always gives the same bytes.
+// Write writes the triage report as one HTML file. The same Page always gives the same bytes.
 func (p Page) Write(out io.Writer) error {
 	t, err := parse(pageTemplate)
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 // controlSeeds is the number of seeds that the control runs give to crypto/rand. Each seed is run Times times.
 const controlSeeds = 4
 
-// controlCryptoRand repeats the seed in a new process in which crypto/rand is seeded, and adds what that shows.
+// controlCryptoRand tests whether crypto/rand is why the runs of one seed differ. It repeats the seed in a new process
+// in which crypto/rand is seeded, and adds the evidence to d.
 func (c Case) controlCryptoRand(ctx context.Context, r *repeated, d *Diagnosis) error {
 	if r.carriesOver() || !r.differsWithinProcess() {
 		return nil

@@ -13,12 +13,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// maxDependencies is the maximum number of packages to examine besides those on the stack: loading one takes
-// about a second.
+// maxDependencies is the maximum number of imported packages to examine, because loading a package takes about a
+// second.
 const maxDependencies = 12
 
-// suspectsInDependencies returns the suspects (uses of something that simvet bans) in the packages that are called on
-// the way to the first event at which two runs differ, and in the packages that these call.
+// suspectsInDependencies looks for the cause of nondeterminism in imported packages. stack is the call stack of the
+// first event at which two runs differ, and sources are the packages on that stack. It returns the suspects (uses of
+// something that simvet bans) in the packages that are called on the way to that event, and in the packages that these
+// call.
 func suspectsInDependencies(sources []*source, stack []check.Place) []suspect {
 	var found []suspect
 	known := map[string]bool{}
@@ -50,7 +52,7 @@ func suspectsInDependencies(sources []*source, stack []check.Place) []suspect {
 	return found
 }
 
-// calledNames returns the names in a package that functions on the way to the event call.
+// calledNames returns the names of the imported package name that the functions of s call on the way to the event.
 func (s *source) calledNames(name string, stack []check.Place) map[string]bool {
 	called := map[string]bool{}
 	for f := range s.depths(stack) {

@@ -14,12 +14,12 @@
 //
 // Otherwise it looks for a candidate, which may be unrelated:
 //
-//	the code        what simvet finds in the functions that were on the stack at the first difference, in
-//	                the functions that they call, and in the package variables that they use; the nearest counts
-//	the goroutines  those of the same packages that appear during the run and are not its tasks
+//	the code        what the linter simvet finds in the functions on the stack at the first difference, in the
+//	                functions that they call, and in the package variables that they use; the nearest finding counts
+//	the goroutines  goroutines that the packages on that stack start during the run, other than its tasks
 //
-// The stack of an event is that of the code that caused it. For a task's step, it is the stack of the code that
-// parked or woke the task, because that decided when the step happens.
+// The stack of an event is the stack of the code that caused it. For a task's step, that is the code that parked or
+// woke the task, because it decided when the step happens.
 //
 // The doctor also examines packages that are called on the way to the event, at most a dozen, including
 // dependencies.

@@ -20,22 +20,22 @@ type Case struct {
 	Body     func(*check.Run)
 	Strategy explore.Strategy
 	Seed     uint64
-	// Args are the arguments with which this program, started again, calls explore.RerunRequested and serves the
-	// scenario.
+	// Args are the arguments for starting this program again, such that it calls explore.RerunRequested and runs the
+	// scenario on request.
 	Args []string
 }
 
 // Diagnosis explains why a seed has several traces.
 type Diagnosis struct {
 	Divergence explore.Divergence
-	// Cause is a simvet.Cause; empty if only the position is known.
+	// Cause is the kind of nondeterminism; empty if only the position is known.
 	Cause vet.Cause
 	// Observed says that runs have shown the Cause. Otherwise it is a candidate, which the code only suggests.
 	Observed bool
-	// What is what the code uses there, such as "crypto/rand"; empty if only the Cause is known.
+	// What names the API that the code uses at Place, such as "crypto/rand"; empty if only the Cause is known.
 	What string
 	// Place is a position in the code, as file:line. It is the position of the cause if that was found, and otherwise
-	// of the code that caused the event. It is empty if no user code was on the stack.
+	// of the code that caused the first event at which the traces differ. It is empty if no user code was on the stack.
 	Place    string
 	Stack    []check.Place // at the event, innermost first
 	Evidence []string      // sentences
@@ -63,7 +63,8 @@ func Diagnose(ctx context.Context, c Case) (*Diagnosis, error) {
 	return d, nil
 }
 
-// setCause sets the cause and its place from what was found near the stack, the most convincing first.
+// setCause sets the cause and its place. near has the suspicious lines near the stack, the most convincing first.
+// foreign has the goroutines that were seen in the run, but are not tasks of the simulator.
 func (d *Diagnosis) setCause(near []suspect, foreign []foreignGoroutine) {
 	for _, g := range foreign {
 		d.addEvidence("while it ran, a goroutine was there that is no task: started by %s at %s", g.function, g.place)

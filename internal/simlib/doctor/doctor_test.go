@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simvet"
 )
 
-// diagnose examines a body in this process and in child processes. A child runs the same test, and serves the doctor's
-// request in this function.
+// diagnose asks the doctor why runs of a scenario body with the same seed differ. The doctor reruns the body in this
+// process and in child processes. A child runs the same test, and serves the doctor's request in this function.
 func diagnose(t *testing.T, body func(*check.Run)) *doctor.Diagnosis {
 	t.Helper()
 	request, is, err := explore.RerunRequested()
@@ -35,7 +35,7 @@ func diagnose(t *testing.T, body func(*check.Run)) *doctor.Diagnosis {
 	return d
 }
 
-// planted returns the place of the line that is marked with the given name.
+// planted returns the file:line of a deliberate source of nondeterminism, which a comment marks with the given name.
 func planted(t *testing.T, name string) string {
 	t.Helper()
 	for _, file := range []string{"planted_test.go", "internal/elsewhere/elsewhere.go"} {
@@ -55,9 +55,9 @@ func TestEveryPlantedCauseIsNamedWithItsPosition(t *testing.T) {
 	need.Long(t)
 	for _, plant := range []struct {
 		name     string
-		body     func(*check.Run)
+		body     func(*check.Run) // a scenario body of planted_test.go
 		cause    simvet.Cause
-		evidence string
+		evidence string // text that the diagnosis must contain
 	}{
 		{"mapOrder", mapOrder, simvet.MapOrder, "range over a map"},
 		{"nativeSelect", nativeSelect, simvet.Goroutine, "select: "},

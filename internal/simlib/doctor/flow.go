@@ -10,8 +10,8 @@ import (
 // hint.
 type flow struct {
 	assignments []assignment
-	blocks      [][2]int         // first and last line of statements that control the lines within
-	names       map[int][]string // on each line
+	blocks      [][2]int         // the first and last line of each range and select statement
+	names       map[int][]string // the names on each line
 	changes     map[string][]int // lines that change the value of a name
 }
 

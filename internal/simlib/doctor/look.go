@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// suspect is a use of something that simvet bans, and its distance from "the event": the first event at which two runs
-// of one seed differ.
+// suspect is a use of something that the determinism linter simvet bans, and its distance from "the event": the first
+// event at which two runs of one seed differ. "The stack" is the call stack of that event.
 type suspect struct {
 	cause   vet.Cause
 	place   string // file:line
@@ -28,8 +28,8 @@ type suspect struct {
 	lines   int  // distance from the line on the stack; negative if the suspect follows that line
 }
 
-// findSuspects returns the suspects, nearest first. It leaves out the suspects that cannot explain which of the runs
-// agree and which differ.
+// findSuspects returns the suspects, nearest first. If a run depends on the earlier runs in its process, only shared
+// state is suspect; otherwise everything except shared state is.
 func (c Case) findSuspects(r *repeated, stack []check.Place) []suspect {
 	var near []suspect
 	var sources []*source
@@ -97,15 +97,16 @@ type source struct {
 	folder    string
 	functions []*function
 	imports   map[string]string // paths, by the names that files of the package use for them
-	called    map[string]bool   // names that callers use on the way to the event; nil if this package is on the stack
+	// Names that calling packages use on the way to the event; nil if this package is on the stack.
+	called map[string]bool
 }
 
 type function struct {
 	name        string
-	file        string           // path
-	first, last int              // lines
-	uses        map[string][]int // names, and the lines on which they occur
-	flow        flow
+	file        string              // path
+	first, last int                 // lines
+	uses        map[string][]int    // names, and the lines on which they occur
+	flow        flow                // the data flow between the function's lines
 	selects     map[string][]string // for each x, the names y of its selectors x.y
 }
 

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Each body below has one source of nondeterminism, on the line that is marked as planted.
+// The functions below are scenario bodies for the doctor to diagnose. Each, except harmless, has one source of
+// nondeterminism, on the line that is marked as planted.
 
 // alone runs one task on one node.
 func alone(r *check.Run, task func(env core.Env)) {
@@ -27,6 +28,7 @@ func alone(r *check.Run, task func(env core.Env)) {
 	w.Run()
 }
 
+// nap sleeps for a time that depends on length, so that length shows in the trace.
 func nap(env core.Env, length int) {
 	_ = env.Sleep(env.Context(), time.Duration(1+length)*time.Microsecond)
 }
@@ -92,11 +94,12 @@ func randomness(r *check.Run) {
 	})
 }
 
+// dependency has its planted line in another package.
 func dependency(r *check.Run) {
 	alone(r, func(env core.Env) { nap(env, elsewhere.Jitter()) })
 }
 
-// decoy also reads the clock, nearer to the event, but does not use the value.
+// decoy also reads the clock, closer to the first differing event than the real cause, but does not use the value.
 func decoy(r *check.Run) {
 	alone(r, func(env core.Env) {
 		length := rand.IntN(1 << 30) // planted: decoy
@@ -131,6 +134,7 @@ func sharedVariable(r *check.Run) {
 	})
 }
 
+// sharedAround returns a body whose runs share a variable of the enclosing function.
 func sharedAround() func(*check.Run) {
 	seen := make(map[int]bool)
 	return func(r *check.Run) {

@@ -12,18 +12,19 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// repeated holds the results of the runs of one seed.
+// repeated holds the results of running one seed several times in each of four processes. If the test is deterministic,
+// all trace hashes are equal.
 type repeated struct {
 	thisProcess              []uint64 // hashes of the runs in this process, in order
 	newProcess, equalProcess []uint64 // in two new processes with equal settings
-	otherProcess             []uint64 // in a new process with other settings
+	otherProcess             []uint64 // in a new process with other GOMAXPROCS and GOGC
 
 	first     explore.Outcome // the first run in this process
 	differing explore.Outcome // the later run in this process whose trace departs earliest from the first
 	at        int             // index of the first event that differs; -1: there is none
 }
 
-// repeat runs the seed in all processes.
+// repeat runs the seed Times times in this process and in each of three new processes.
 func (c Case) repeat(ctx context.Context) (*repeated, error) {
 	r := &repeated{at: -1}
 	// Set the number of cores explicitly for both equal processes, so that their environments are the same.
@@ -49,6 +50,8 @@ func (c Case) repeat(ctx context.Context) (*repeated, error) {
 	return r, nil
 }
 
+// request returns a request that a new process run the seed several times. With keep, the process also returns the
+// events.
 func (c Case) request(times int, keep bool) explore.RerunRequest {
 	return explore.RerunRequest{
 		Scenario: c.Name, Strategy: c.Strategy.Name, Keep: keep,

@@ -11,17 +11,19 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// stepsBefore is the number of steps before the first difference in which the doctor looks for goroutines.
+// stepsBefore is the number of steps, before the first difference between two runs with the same seed, in which the
+// doctor looks for foreign goroutines.
 const stepsBefore = 50
 
 // foreignGoroutine is a goroutine that is not a task of the simulator.
 type foreignGoroutine struct {
 	function string // the function that started the goroutine
-	place    string // of the go statement, as file:line
+	place    string // the position of the go statement, as file:line
 }
 
-// foreignGoroutines returns the goroutines that exist around the step of the first difference, did not exist before the
-// run, and were started by code in the folders of the stack.
+// foreignGoroutines runs the case again, and returns the goroutines that exist at or shortly before step at, where the
+// runs first differ. It counts only goroutines that are new in this run, and that were started by code in a folder of
+// d.Stack.
 func (c Case) foreignGoroutines(d *Diagnosis, at uint64) []foreignGoroutine {
 	if len(d.Stack) == 0 {
 		return nil
@@ -44,6 +46,7 @@ func (c Case) foreignGoroutines(d *Diagnosis, at uint64) []foreignGoroutine {
 	})
 }
 
+// ours reports whether a file is in the same folder as some frame of the diagnosis's stack.
 func ours(file string, d *Diagnosis) bool {
 	return slices.Contains(folders(d.Stack), filepath.Dir(file))
 }

@@ -12,10 +12,11 @@ import (
 // maxConcurrent is the number of concurrent operations that a report shows.
 const maxConcurrent = 6
 
-// Concurrent returns the operations of a non-linearizable part of a history that overlap the wrong response's
-// operation, and are not in the contradiction, the minimal set of operations that proves the response wrong. The proof
-// does not need them, but the bug often does. The longest overlap comes first, because a stalled or retried operation
-// is the likeliest cause. omitted is the number of operations beyond the limit.
+// Concurrent returns the indexes of the operations that overlap the operation with the wrong response, in a part of a
+// history that is not linearizable. It leaves out the contradiction, the minimal set of operations that proves the
+// response wrong. The proof does not need the returned operations, but the bug often does. The longest overlap comes
+// first, because a stalled or retried operation is the likeliest cause. omitted is the number of operations beyond
+// maxConcurrent.
 func Concurrent(history []trace.Operation, part linear.Part) (indexes []int, omitted int) {
 	wrong := history[part.Broken.Operation]
 	overlap := func(i int) int64 {

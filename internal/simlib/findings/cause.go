@@ -4,7 +4,7 @@ import "github.com/windtunnel/windtunnel/sim/explore"
 
 // ByCause holds one value for each cause of failure of each scenario. The zero value is empty.
 type ByCause[T any] struct {
-	Variants bool // each Variant is a cause of its own
+	Variants bool // also separate the failures for which the function Variant differs
 	entries  []*entry[T]
 }
 

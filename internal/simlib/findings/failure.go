@@ -20,7 +20,7 @@ import (
 type Failure struct {
 	File  explore.File
 	Story story.Story
-	Path  string // of the file; empty until it is written
+	Path  string // the path of the file; empty until it is written
 }
 
 // Write replaces the file at Path or, if that is empty, writes a new file to a folder. The failure's report (Story)
@@ -46,8 +46,9 @@ func PathIn(folder string, file explore.File) string {
 	return filepath.Join(folder, settings.FileName(file.Scenario, file.TraceHash))
 }
 
-// WriteNew writes a failure file to a path, and returns where it is. If the path has another file, the name gets a
-// number: two failures can have the same trace, and a new failure must not inherit the name of an accepted failure.
+// WriteNew writes a failure file to a path, and returns the path that it has used. If a different file is there
+// already, the name gets a number: two failures can have the same trace, and a new failure must not inherit the name of
+// an accepted failure.
 func WriteNew(path string, file explore.File) (string, error) {
 	text, err := file.Encode()
 	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(path), 0o755)); err != nil {
@@ -70,7 +71,7 @@ const ignoredPages = `# windtunnel writes these beside its failure files. Commit
 *-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*.log
 `
 
-// IgnorePages gives a folder of failure files a .gitignore for their pages, unless the folder has such a file.
+// IgnorePages gives a folder of failure files a .gitignore for their pages, unless the folder has a .gitignore already.
 func IgnorePages(folder string) error {
 	file, err := os.OpenFile(filepath.Join(folder, ".gitignore"), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Kept is a failure file in a folder.
+// Kept is a stored failure file, with its path.
 type Kept struct {
 	Path string
 	File explore.File
@@ -70,9 +70,9 @@ type Replayed struct {
 	explore.Answer
 }
 
-// Replay runs the failure again. If its choices pass now, it tries similar schedules, at most nearby of them. A replay
-// that is interrupted before it has tried them all has an error, because its failure may still exist. progress may be
-// nil.
+// Replay runs the failure again. If its choices pass now, it tries similar schedules; nearby is their maximum number. A
+// replay that is interrupted before it has tried them all returns an error, because its failure may still exist.
+// progress may be nil.
 func (k Kept) Replay(ctx context.Context, body explore.Body, nearby int, progress io.Writer) (Replayed, error) {
 	printf := everySecond(progress, time.Now)
 	answer, err := explore.Nearness{Runs: nearby, Progress: func(tried int) {
@@ -87,7 +87,7 @@ func (k Kept) Replay(ctx context.Context, body explore.Body, nearby int, progres
 	return Replayed{k, answer}, nil
 }
 
-// Failure returns the replay with its report, which names a command that repeats it.
+// Failure returns the replay as a Failure, whose report names command as the way to repeat it.
 func (r Replayed) Failure(command string) Failure {
 	return Failure{File: r.File, Story: story.OfReplay(r.File, r.Answer, command), Path: r.Path}
 }

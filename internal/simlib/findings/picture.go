@@ -15,7 +15,8 @@ type Picture struct {
 	Format string // of an export; empty for the HTML page
 }
 
-// Pictures returns the HTML page at a path, if that is not empty, and an export for each value of a flag: FORMAT=FILE.
+// Pictures returns the files to write: the HTML page at the path page, unless that is empty, and a file for each of the
+// exports, which have the form FORMAT=FILE. flag names their command-line flag in errors.
 func Pictures(page, flag string, exports ...string) (all []Picture, _ error) {
 	if page != "" {
 		all = append(all, Picture{Path: page})

@@ -17,15 +17,15 @@ import (
 
 // Pipeline turns the failures of scenarios into one shrunk file for each cause. Call Replay, Search and Finish.
 type Pipeline struct {
-	Folder     string            // for new files
+	Folder     string            // the folder for new failure files
 	Source     string            // the folder of the scenarios' package, whose module has the lines of a failure
 	Incident   settings.Document // the incident that the scenario was generated from, if any
-	Similar    int               // how many similar schedules must pass before a kept failure is gone
-	Shrink     time.Duration     // for each failing run; with 0, it stays as it was found
+	Similar    int               // how many similar schedules must pass before a stored failure is gone
+	Shrink     time.Duration     // the time for shrinking each failing run; 0: no shrinking
 	ShrinkFlag string            // the name of the flag that sets Shrink
 	MinRuns    int               // the minimum number of runs for shrinking: see explore.Shrinking
 	Progress   io.Writer         // gets a line each second while a failure is shrunk; may be nil
-	// AllowUnjudged ignores a replay whose history was not judged in time.
+	// AllowUnjudged ignores a replay whose linearizability check ran out of time.
 	AllowUnjudged bool
 	// ReplayCommand returns the command that replays a file. SeedCommand returns the command for a run that has no
 	// file.
@@ -35,16 +35,16 @@ type Pipeline struct {
 	causes ByCause[Cause]
 }
 
-// MinShrinkRuns is Pipeline.MinRuns unless the user has set a time. An idle machine makes about as many runs of a
-// cluster in the default time.
+// MinShrinkRuns is the value of Pipeline.MinRuns unless the user has set the time for shrinking. In the default time,
+// an idle machine makes about this many runs of a simulated cluster.
 const MinShrinkRuns = 1000
 
 // Cause is one cause of failure of a scenario, with its smallest run.
 type Cause struct {
 	Failure
-	Known    bool                // A kept failure file has this cause.
+	Known    bool                // A stored failure file has this cause.
 	Times    int                 // the number of runs with this cause; 0 if only a replay had it
-	Reported bool                // Finish has replaced Failure.
+	Reported bool                // Finish has shrunk the runs, and has set Failure to the smallest.
 	Took     time.Duration       // the time spent on shrinking
 	Diverged *explore.Divergence // set if the failing run was not reproducible; there is no file then
 	Err      error               // why its file was not written
@@ -52,8 +52,8 @@ type Cause struct {
 	runs []explore.Found // the failing runs that are not shrunk yet
 }
 
-// Replay replays the kept files that belong to a scenario. It returns an error for each replay without a verdict,
-// because its failure may still exist.
+// Replay replays the stored failure files in kept that belong to a scenario. It returns an error for each replay
+// without a verdict, because its failure may still exist.
 func (p *Pipeline) Replay(ctx context.Context, s explore.Scenario, kept []Kept) (all []Replayed, errs []error) {
 	for _, k := range kept {
 		if k.File.Scenario != s.Name {
@@ -74,8 +74,8 @@ func (p *Pipeline) Replay(ctx context.Context, s explore.Scenario, kept []Kept) 
 	return all, errs
 }
 
-// addReplayed notes a kept failure that still exists, with its smallest file. If the replay or a similar schedule fails
-// in another way, that counts as a newly found failure.
+// addReplayed notes a stored failure that still exists, with its smallest file. If the replay or a similar schedule
+// fails in another way, that counts as a newly found failure.
 func (p *Pipeline) addReplayed(r Replayed) {
 	if r.Verdict == explore.Gone {
 		if r.Other != nil {
@@ -107,7 +107,7 @@ func (p *Pipeline) causeOf(scenario string, f *explore.Failure) *Cause {
 	return c
 }
 
-// IsKnown reports whether a kept file has a failure.
+// IsKnown reports whether a stored failure file has the same cause as f.
 func (p *Pipeline) IsKnown(scenario string, f *explore.Failure) bool {
 	c := p.causes.Find(scenario, f)
 	return c != nil && c.Known
@@ -196,10 +196,12 @@ func (p *Pipeline) shrink(
 	return smallest, from
 }
 
+// repeats reports whether a failing run is reproducible.
 func repeats(found explore.Found) bool {
 	return found.Diverged == nil && !found.Outcome.Failure.Blocked
 }
 
+// asFound returns the Failure of a run as the search found it, without shrinking.
 func (p *Pipeline) asFound(scenario string, base uint64, found explore.Found) Failure {
 	found.File.Scenario = scenario // A run that has diverged has no file.
 	return Failure{File: found.File, Story: story.Of(base, found, p.SeedCommand(found))}

@@ -24,7 +24,7 @@ func (p *shrinkProgress) set(now explore.Progress) {
 	p.now.Choices = now.Choices
 }
 
-// watch returns a body that prints the progress after its runs.
+// watch wraps body so that the progress is printed after each run.
 func (p *shrinkProgress) watch(body explore.Body) explore.Body {
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
 		outcome := body(chooser, keep)

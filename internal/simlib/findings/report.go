@@ -40,7 +40,7 @@ const (
 type Case struct {
 	Class, Name string // in JUnit
 	Verdict     Verdict
-	Kind        string // of the failure or problem
+	Kind        string // the type of the failure or problem, for JUnit
 	Message     string // why the case has not passed
 	Text        string // the full report
 

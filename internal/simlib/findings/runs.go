@@ -45,9 +45,9 @@ func GapsOf(o explore.Outcome) []account.Gap {
 	return a.NotReached
 }
 
-// Account counts the schedules that were tried after the replay itself had passed, and that have failed or had no
-// verdict. They are set aside. If r.Other is set, the failed schedules count as failures, and the caller must report
-// r.Other.
+// Account counts the similar schedules that were tried after the replay itself had passed, and that have failed or had
+// no verdict. They are set aside. If r.Other is set, a different failure than the recorded failure has repeated: then
+// the failed schedules count as failures, and the caller must report r.Other.
 func (r Replayed) Account() account.Account {
 	if r.Verdict != explore.Gone {
 		return account.Account{}

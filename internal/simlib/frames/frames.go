@@ -1,4 +1,4 @@
-// Package frames tells the code under test from the simulator in a stack.
+// Package frames separates the code under test from the simulator in a call stack.
 //
 // A Line is one frame of the code under test. A Site identifies a call for the faults that a World injects there. The
 // primitives of package core count as the simulator, so a wait within rpc.Call belongs to the line that calls

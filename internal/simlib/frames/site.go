@@ -10,7 +10,8 @@ import (
 // Site is a call in the code under test, together with its two callers. Equal call sites share one Site.
 type Site struct {
 	Functions []string // with their full names, the innermost first
-	// Name has the operation and the functions without lines, so that it outlasts most edits: "Wait<await<run".
+	// Name has the operation and the functions, innermost first and without line numbers, so that it outlasts most
+	// edits: "Wait<await<run".
 	Name  string
 	Place string // "run.go:64, from job.go:12"
 	Stack []uintptr
@@ -61,7 +62,8 @@ func Caller(skip int, withRPC bool) *Site {
 }
 
 func resolve(pcs []uintptr, withRPC bool) *Site {
-	// UnderTest skips more frames, which would change the site names that failure files refer to.
+	// Do not use the filter of UnderTest here. It skips more frames, which would change the site names that failure
+	// files refer to.
 	lines := linesOutside(pcs, siteDepth, func(function, file string) bool {
 		return IsFramework(function, file) && !(withRPC && IsRPC(file))
 	})

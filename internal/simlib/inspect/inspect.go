@@ -71,7 +71,8 @@ func number(v reflect.Value) int64 {
 	return 0
 }
 
-// Footprint implements check.Footprint.
+// Footprint implements check.Footprint. It returns, by field name, the sums of the numbers and of the lengths of the
+// slices and maps that a value refers to. except names the sums, fields and types to leave out.
 func Footprint(value any, except []string) map[string]int64 {
 	f := footprint{except, map[string]int64{}, map[reference]bool{}}
 	f.add("value", reflect.ValueOf(value))

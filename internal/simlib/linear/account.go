@@ -18,7 +18,8 @@ const maxTrials = 1 << 20
 // never is the end position of an operation that has not ended.
 const never = math.MaxInt64
 
-// Account explains a history. It refers to operations by their index in the history.
+// Account explains why a history is linearizable, or why it is not. It refers to operations by their index in the
+// history.
 type Account struct {
 	Parts []Part
 	// Denied lists operations that took effect although their clients got the response that they did not happen. Each
@@ -36,18 +37,18 @@ type Part struct {
 	// Points holds, for each operation of Order, a moment at which it may have happened, as a position in the
 	// history. No point is before the operation's call, after its return, or before the previous point.
 	Points []int64
-	Whole  bool
+	Whole  bool           // whether Order covers the whole part, which is then linearizable
 	Broken *Contradiction // why Order is not whole; nil if it is, or if the maximum number of trials was reached
 }
 
 // Contradiction is a response that no order explains.
 type Contradiction struct {
 	Operation int // the operation with that response
-	// With holds operations that cannot all be true, in the order called. It includes Operation, and the operations
-	// that make each response in Right correct.
+	// With holds operations whose responses cannot all be correct, in the order called. It includes Operation, and the
+	// operations that make each response in Right correct.
 	With []int
-	// Right holds responses, as text, that an order would explain. Candidates are the responses of other operations
-	// and the values in their inputs.
+	// Right holds responses, as text, that would have been correct for Operation in some order. Candidates are the
+	// responses of other operations and the values in their inputs.
 	Right []string
 	// States holds the states, as described by the model, that the object may have had when the response was
 	// given. It is empty for a long history of an [Object].
@@ -58,7 +59,7 @@ type Contradiction struct {
 // history of an [Object] at most about a hundred times.
 func Explain(j explore.Judged) Account {
 	var account Account
-	places := map[int64]int{}
+	places := map[int64]int{} // the index of each operation, by the position of its call
 	for i, op := range j.Operations {
 		places[op.Called.Position] = i
 		if op.Effect != (trace.Stamp{}) && op.Ending != trace.Returned && op.Ending != trace.Open {
@@ -78,7 +79,8 @@ func Explain(j explore.Judged) Account {
 	return account
 }
 
-// explainPart uses the search for a short part, and sorting for a long part. If that method fails, it tries the other.
+// explainPart looks for an order by a backtracking search if the part is short, and by sorting its operations if it is
+// long. If that method fails, it tries the other method.
 func explainPart(operations []operation, orders, reasons *model, s *sorter) Part {
 	isShort := len(operations) <= maxSearched
 	if !isShort {
@@ -110,7 +112,7 @@ type operation struct {
 	index         int // in the history
 	input, output any
 	call, end     int64
-	effect        int64 // 0: not observed
+	effect        int64 // the position at which it was observed to take effect; 0: not observed
 	lost          bool  // the operation has no response
 	optional      bool  // the operation may be left out of the order
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// judged judges a history as a run that keeps its trace does.
+// judged checks the linearizability of the history that fill records, in a run that keeps its trace.
 func judged(m porcupine.Model, fill func(h *check.History)) explore.Judged {
 	return judgedWithin(time.Minute, m, fill)
 }
@@ -34,6 +34,7 @@ func judgedWithin(timeout time.Duration, m porcupine.Model, fill func(h *check.H
 	return o.Judged[0]
 }
 
+// inputs returns the inputs of the operations with the given indexes, as text.
 func inputs(j explore.Judged, which []int) (texts []string) {
 	for _, i := range which {
 		texts = append(texts, linear.InputText(j.Operations[i]))
@@ -58,7 +59,7 @@ func TestLegalHistoryHasAnOrder(t *testing.T) {
 	assert.Equal(t, []int64{2, 3, 3, 5}, parts[0].Points, "not in the order in which they were called")
 }
 
-func TestPointsAreWhereEffectsWereSeen(t *testing.T) {
+func TestLinearizationPointsAreWhereEffectsWereSeen(t *testing.T) {
 	j := judged(model.Register(0), func(h *check.History) {
 		late, lost := h.Call(0, model.Write[int]{Value: 1}), h.Call(1, model.Write[int]{Value: 2})
 		h.Call(2, model.Read{}).Return(0)
@@ -144,7 +145,7 @@ func TestWhatCanBeSparedOnlyAfterAnotherIs(t *testing.T) {
 	assert.Equal(t, []int{1, 2}, linear.Explain(j).Parts[0].Broken.With)
 }
 
-// register returns a random history of a register whose answers may be wrong.
+// register returns a function that records a random history of a register, whose responses may be wrong.
 func register(t *rapid.T) func(h *check.History) {
 	return func(h *check.History) {
 		var pending []*check.Operation
@@ -169,7 +170,7 @@ func register(t *rapid.T) func(h *check.History) {
 	}
 }
 
-func TestAccountAgreesWithTheJudgement(t *testing.T) {
+func TestTheExplanationAgreesWithTheJudgement(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		j := judged(model.Register(0), register(t))
 		part := linear.Explain(j).Parts[0]
@@ -204,7 +205,9 @@ func TestAccountAgreesWithTheJudgement(t *testing.T) {
 func requireContradiction(t *rapid.T, j explore.Judged, c *linear.Contradiction) {
 	require.Contains(t, c.With, c.Operation)
 	end := checked(j, c.Operation).Return
-	// A call that has not ended by then may or may not have happened; if it did, it has its recorded response.
+	// history returns the operations with the indexes in of as porcupine sees them when the wrong response arrives:
+	// some includes the wrong operation, and none leaves it out. If right is set, it replaces the wrong response. A
+	// call that has not ended by then may or may not have happened; if it did, it has its recorded response.
 	history := func(of []int, right *int) (some, none []porcupine.Operation) {
 		for _, i := range of {
 			op := checked(j, i)
@@ -266,7 +269,7 @@ func checked(j explore.Judged, i int) porcupine.Operation {
 	return j.Checked[at]
 }
 
-func TestLongHistoryIsExplainedWithinItsTrials(t *testing.T) {
+func TestALongHistoryIsExplainedWithinTheStepBudget(t *testing.T) {
 	need.FineClock(t)
 	j := judgedWithin(time.Nanosecond, wrapped(model.Register(0)), func(h *check.History) {
 		for i := range 10_000 {

@@ -9,11 +9,12 @@ import (
 
 // Limits of what is reported.
 const (
-	maxReported   = 4  // right responses, and states
-	maxCandidates = 64 // candidate responses
+	maxReported   = 4  // how many right responses, and how many states of the model, are reported
+	maxCandidates = 64 // how many responses are tried in place of the wrong response
 )
 
-// blame finds operations that contradict an unexplained response, and responses that would have been right.
+// blame explains why a history is not linearizable. A response is unexplained if no sequential order of the operations
+// gives it. blame finds the operations that contradict this response, and responses that would have been right.
 func (m *model) blame(operations []operation, found finding) *Contradiction {
 	history := m.subhistoryBefore(operations, found.blocked)
 	c := history.contradiction(answers(operations, history.last()))
@@ -34,7 +35,8 @@ func (c subhistory) contradiction(candidates []any) *Contradiction {
 			}
 		}
 	}
-	if len(minimal.right) < len(c.right) { // An operation is missing, such as the write of a right value.
+	// Minimizing has dropped an operation that a right response needs, such as the write of its value.
+	if len(minimal.right) < len(c.right) {
 		if complete := c.minimize(); c.left >= 0 {
 			minimal = complete
 		}
@@ -78,6 +80,7 @@ func calledBefore(operations []operation, moment int64) []operation {
 	return before
 }
 
+// last returns the subject.
 func (c subhistory) last() operation {
 	return c.operations[slices.IndexFunc(c.operations, c.isSubject)]
 }
@@ -97,7 +100,9 @@ func (c subhistory) hasOrder() bool {
 
 // without returns the subhistory without the operation whose response is unexplained.
 func (c subhistory) without() subhistory {
-	if c.sorter != nil { // Remove only its response: other operations may need this dequeue to have taken some value.
+	// The model is a queue or the like. Remove only the subject's response: other operations may need this dequeue to
+	// have taken some value.
+	if c.sorter != nil {
 		return c.with(func(op *operation) { op.optional = true })
 	}
 	c.operations = slices.DeleteFunc(slices.Clone(c.operations), c.isSubject)
@@ -116,8 +121,7 @@ func (c subhistory) answered(output any) subhistory {
 	return c.with(func(op *operation) { op.output = output })
 }
 
-// anytime returns the subhistory as if the unexplained response belonged to a call that began at the start and has no
-// known end.
+// anytime returns the subhistory as if the subject had been called at the start of the history, and had no known end.
 func (c subhistory) anytime() subhistory {
 	free := c.with(func(op *operation) { op.call, op.end = 0, never })
 	slices.SortStableFunc(free.operations, byCall)

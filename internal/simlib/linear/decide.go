@@ -11,12 +11,12 @@ import (
 // The budget of Decide, in trials: calls of the model's Step.
 const (
 	decideTrials       = 1 << 22
-	trialsPerOperation = 64 // more for a long history
-	trialsPerDeadState = 8
+	trialsPerOperation = 64 // added for each operation, so that a long history gets more
+	trialsPerDeadState = 8  // the cost of remembering a state that leads to no valid order; it bounds the memory
 )
 
-// Decide reports whether a model explains the operations. An operation that returns at math.MaxInt64 is pending: it may
-// have happened at any time after its call, or never.
+// Decide reports whether the operations are linearizable under a model. An operation that returns at math.MaxInt64 is
+// pending: it may have happened at any time after its call, or never.
 //
 // The budget of Decide is about four million steps of the model, not a time, so a history always has the same
 // judgement. Beyond that it returns explore.Undecided.
@@ -24,8 +24,8 @@ func Decide(model porcupine.Model, operations []porcupine.Operation) explore.Jud
 	return DecideUntil(model, operations, nil)
 }
 
-// DecideUntil is Decide, but also gives up as soon as isLate returns true. Its memory grows in proportion to the
-// history, and that of porcupine with the square.
+// DecideUntil is Decide, but also gives up as soon as isLate returns true. Its memory grows linearly with the length of
+// the history, whereas the memory of porcupine's checker grows quadratically.
 func DecideUntil(model porcupine.Model, operations []porcupine.Operation, isLate func() bool) explore.Judgement {
 	return decide(model, operations, decideTrials+trialsPerOperation*len(operations), isLate)
 }
@@ -55,7 +55,8 @@ func partsOf(m porcupine.Model, operations []porcupine.Operation) [][]porcupine.
 	return m.Partition(operations)
 }
 
-// pendingAsOptional returns the operations of a part in the order called. It marks pending operations as optional.
+// pendingAsOptional returns the operations of one partition of a history, sorted by the time of their calls. It marks
+// pending operations as optional.
 func pendingAsOptional(part []porcupine.Operation) []operation {
 	all := make([]operation, len(part))
 	for i, op := range part {

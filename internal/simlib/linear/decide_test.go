@@ -37,8 +37,9 @@ func objects() map[string]object {
 	return map[string]object{"register": register, "queue": queue, "set": set}
 }
 
-// drawHistory runs operations one after the other, with calls and returns around them. Some stay pending, with or
-// without their effect. Then it may change a response.
+// drawHistory applies random operations to the model one after the other, and gives each a call time before its effect
+// and a return time after it, so that they overlap. Some stay pending, with or without their effect. Then it may change
+// one response, which can make the history illegal.
 func drawHistory(t *rapid.T, o object) []porcupine.Operation {
 	var history []porcupine.Operation
 	state, slack := o.model.Init(), rapid.Int64Range(0, 25)

@@ -1,6 +1,6 @@
-// Package linear explains a judged history. It finds an order of the operations that explains the responses of
-// all clients. If there is none, it finds the first response that no order explains, and a few operations that
-// contradict it.
+// Package linear explains a history that has been checked for linearizability. It finds an order of the operations that
+// explains the responses of all clients. If there is none, it finds the first response that no order explains, and a
+// few operations that contradict it.
 //
 //	for _, part := range linear.Explain(judged).Parts {
 //		part.Order   // the operations as they may have happened, one after the other
@@ -12,8 +12,8 @@
 // one: the history was linearizable until then. The actual error may still be in another response; the listed
 // operations only cannot all be true.
 //
-// The search is limited by a number of trials, not by time, so a history always has the same account. If the
-// limit is reached, the account is less precise: the order is shorter, or more operations are listed than
+// The search is limited by a number of trials, not by time, so a history always has the same explanation. If the
+// limit is reached, the explanation is less precise: the order is shorter, or more operations are listed than
 // necessary. Whether a history is linearizable is decided beforehand, by package check or by Decide.
 //
 // A register or a queue whose written values differ needs no search: see [Object].

@@ -47,6 +47,7 @@ func (o *Object) Declare(m porcupine.Model) porcupine.Model {
 	return m
 }
 
+// declared is the Step of a marked model: the original Step, and the Object that it returns for an objectQuery.
 type declared struct {
 	object   *Object
 	original func(state, input, output any) (bool, any)
@@ -93,7 +94,7 @@ func DecideBySorting(m porcupine.Model, operations []porcupine.Operation) explor
 // sorter finds orders for the histories of an Object.
 type sorter struct {
 	*Object
-	blank any
+	blank any // the output of a read before the first write
 }
 
 // newSorter returns nil if the model is no Object.
@@ -130,9 +131,10 @@ func (s *sorter) decide(operations []operation) ([]*operation, explore.Judgement
 	return order, judgement
 }
 
-// sort returns an order of the operations, which must be sorted by their calls. An optional operation is treated as if
-// it had no response. A dequeue without a response may happen at any time after its call, even if it has an end. The
-// judgement is explore.Undecided if a value that is read was written twice.
+// sort returns an order of the operations, which must be sorted by the times of their calls. An optional operation,
+// which the order may leave out, is treated as if it had no response. A dequeue without a response may happen at any
+// time after its call, even if it has an end: a time after which it is known not to happen. The judgement is
+// explore.Undecided if a value that is read was written twice.
 func (s *sorter) sort(operations []operation) ([]*operation, explore.Judgement) {
 	h, judgement := s.groupByValue(operations)
 	if judgement != explore.Linearizable {

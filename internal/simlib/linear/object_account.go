@@ -9,17 +9,19 @@ import (
 )
 
 const (
-	// maxSearched is the longest part of an Object's history for which Explain tries the search first. The search also
-	// finds the states of the object, and follows the observed effects of a history that has no order.
+	// maxSearched is the longest part of the history of an Object (a register or a queue) for which Explain tries the
+	// backtracking search before sorting. Unlike sorting, the search also finds the states of the object, and can
+	// follow the observed effects of a history that is not linearizable.
 	maxSearched = 200
-	// maxSorts limits the work for one contradiction, in sorts of the whole part.
+	// maxSorts limits the work of explaining one contradiction to the cost of sorting the whole part this many times.
 	maxSorts = 100
-	// maxNearby is how many written values are tried as the right response.
+	// maxNearby is how many written values are tried as the response that a wrong read should have had.
 	maxNearby = 12
 )
 
-// explain finds the order or the contradiction of a part by sorting. ok is false if the part needs a search, or if s is
-// nil.
+// explain finds a linearization of one part of a history, such as the operations on one key, or else the operations
+// that contradict each other. It sorts the operations instead of searching. ok is false if the part needs a search, or
+// if s is nil.
 func (s *sorter) explain(operations []operation) (part Part, ok bool) {
 	if s == nil {
 		return part, false
@@ -57,7 +59,8 @@ func copies(order []*operation) []operation {
 	return all
 }
 
-// followEffects returns an order in which the operations happen at their observed effects, or else the given order.
+// followEffects returns an order in which each operation happens at the moment at which the simulator saw it take
+// effect. If that is no linearization, it returns the given order.
 func (s *sorter) followEffects(operations []operation, order []*operation) []*operation {
 	if !slices.ContainsFunc(operations, func(op operation) bool { return op.effect != 0 }) {
 		return order
@@ -110,9 +113,9 @@ func (s *sorter) nearbyValues(order []*operation) []any {
 	return slices.Concat(before[:min(len(before), maxNearby)], behind[:min(len(behind), maxNearby)], []any{s.blank})
 }
 
-// dropValues removes all operations of a value at once, as long as the remaining operations still contradict the
-// response: first half of the values, then fewer. A queue's enqueue and dequeue may be far apart, and neither can be
-// removed alone.
+// dropValues shrinks the history by removing all operations of a value at once, as long as the remaining operations
+// still contradict the unexplained response. It tries half of the values first, then fewer. A queue's enqueue and
+// dequeue may be far apart, and neither can be removed alone.
 func (c subhistory) dropValues() subhistory {
 	// Reads of the blank value, and reads without a response, depend on no write: each is a group of its own.
 	groups, groupOf, count := map[any]int{}, map[int]int{}, 0

@@ -47,7 +47,7 @@ func (w workload) play(random *rand.Rand) explore.Judged {
 		op     *check.Operation
 		value  int // 0 for a read
 		output any
-		done   bool
+		done   bool // the operation has taken effect
 	}
 	h, clients, values, written := check.NewHistory(nil), make([]client, w.clients), []int{}, 0
 	percent := func(n int) bool { return random.IntN(100) < n }
@@ -128,6 +128,7 @@ func responses(j explore.Judged) (all []int) {
 	return all
 }
 
+// respond replaces the response of operation i.
 func respond(j explore.Judged, i int, output any) {
 	j.Operations[i].Output, j.Checked[i].Output = output, output
 }
@@ -178,7 +179,8 @@ func TestSortingAgreesWithPorcupine(t *testing.T) {
 	}
 }
 
-// verify replays the order of a part, and has porcupine confirm its contradiction.
+// verify checks the explanation of a history (a linear.Part): it replays the part's order against the model, and has
+// porcupine confirm the contradiction, if the part has one.
 func verify(w workload, j explore.Judged, part linear.Part) error {
 	state := j.Model.Init()
 	for n, i := range part.Order {
@@ -249,8 +251,8 @@ func TestALongHistoryIsJudgedAndItsWrongResponseIsFound(t *testing.T) {
 	}
 }
 
-// pairsWithout enqueues 1,000 values, and then dequeues all but one. Each pair of them can be in either order, which a
-// search must try.
+// pairsWithout enqueues 1,000 values in concurrent pairs, and then dequeues all except the value missing. Each pair can
+// be in either order, which a search must try.
 func pairsWithout(missing int) func(*check.History) {
 	return func(h *check.History) {
 		for i := range 500 {
@@ -291,7 +293,8 @@ func TestSortingNeedsMemoryInProportionToTheHistory(t *testing.T) {
 	}
 }
 
-// wrapped returns a model that accepts the same histories, and is no Object.
+// wrapped returns a model that accepts the same histories as m, but that DecideBySorting does not recognize as a
+// register or a queue (linear.Object).
 func wrapped(m porcupine.Model) porcupine.Model {
 	step := m.Step
 	m.Step = func(state, input, output any) (bool, any) { return step(state, input, output) }

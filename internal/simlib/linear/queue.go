@@ -7,17 +7,19 @@ import (
 	"slices"
 )
 
-// item is a value that passes through a queue. It is certainly in the queue between inBy and outFrom.
+// item is a value that passes through a queue. Its operations are its enqueue and its dequeue. It is certainly in the
+// queue between inBy and outFrom. All times are positions in the history.
 type item struct {
-	enqueue, dequeue *operation // dequeue is nil if the item stays
-	inBy             int64      // the first end of its operations
-	outFrom, outBy   int64      // the last call of its operations, and the end of its dequeue; never if it stays
-	isOrdered        bool
+	enqueue, dequeue *operation // dequeue is nil if the item stays in the queue
+	inBy             int64      // when the first of its operations has ended
+	outFrom, outBy   int64      // when both operations were called, and when its dequeue ended; never if it stays
+	isOrdered        bool       // orderItems has placed it
 }
 
-// scheduleQueue places the operations of a queue. It orders the items, gives each dequeue that found nothing a moment
-// at which the queue can be empty, and then lets every other operation happen as early as these allow. If any valid
-// order exists, the resulting order meets the deadline of every operation.
+// scheduleQueue looks for a linearization of the operations of a queue, and gives each operation a moment. It orders
+// the items, gives each dequeue that found nothing a moment at which the queue can be empty, and then lets every other
+// operation happen as early as that order and those moments allow. If any valid order exists, the resulting order meets
+// the deadline of every operation.
 func (h grouped) scheduleQueue() (placed []placement, ok bool) {
 	items, unused, ok := h.items()
 	if !ok {
@@ -39,7 +41,7 @@ func (h grouped) scheduleQueue() (placed []placement, ok bool) {
 		if it.dequeue == nil {
 			continue
 		}
-		if out == never { // An item before it stays.
+		if out == never { // An earlier item stays in the queue, so this item cannot leave it.
 			return nil, false
 		}
 		placed = append(placed, placement{op: it.dequeue, at: out, deadline: it.outBy})
@@ -83,6 +85,7 @@ func (h grouped) items() (items []*item, unused []*operation, ok bool) {
 	return items, append(unused, lost...), true
 }
 
+// takeBy makes dequeue the operation that removes the item, by deadline at the latest.
 func (it *item) takeBy(dequeue *operation, deadline int64) {
 	it.dequeue, it.outFrom, it.outBy = dequeue, max(it.enqueue.call, dequeue.call), deadline
 	it.inBy = min(it.inBy, deadline)

@@ -6,12 +6,14 @@ import (
 	"slices"
 )
 
-// scheduleRegister places the operations of a register, by the zones of Gibbons and Korach ("Testing Shared Memories",
-// 1997). A write and its reads follow each other without another write between them, so only the values need an order.
+// scheduleRegister orders the operations of a register and gives each a time, by the zones of Gibbons and Korach
+// ("Testing Shared Memories", 1997). A write and its reads follow each other without another write between them, so
+// only the values need an order. The zone of a value is the interval between the first end and the last call of its
+// operations.
 //
 // Value a must precede value b if an operation of a ends before an operation of b is called. Unless b must also precede
 // a, which no order allows, the zone of a then sorts before the zone of b. So if any valid order exists, the order of
-// the zones meets the deadline of every operation.
+// the zones places every operation before its deadline, the latest time at which it may take effect.
 func (h grouped) scheduleRegister() (placed []placement, ok bool) {
 	type zone struct {
 		*value
@@ -38,12 +40,12 @@ func (h grouped) scheduleRegister() (placed []placement, ok bool) {
 			placed = append(placed, placement{op: op, at: at, deadline: op.deadline()})
 		}
 	}
-	place(h.blankReads...)
+	place(h.blankReads...) // the reads that have seen the initial value
 	for _, z := range zones {
 		place(z.write)
 		place(z.reads...)
 	}
-	for _, read := range h.lostReads { // Such a read fits anywhere.
+	for _, read := range h.lostReads { // A read whose response was lost fits anywhere.
 		if !read.optional {
 			placed = append(placed, placement{op: read, at: read.call, deadline: read.end})
 		}

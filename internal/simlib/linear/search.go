@@ -15,10 +15,10 @@ import (
 type model struct {
 	porcupine.Model
 	left     int     // trials left
-	deadCost int     // trials that it costs to remember a state, which bounds the memory
+	deadCost int     // trials that it costs to remember a state that leads to no order; this bounds the memory
 	sorter   *sorter // if it is not nil, it replaces the search, and each operation that it sorts costs a trial
 
-	isLate func() bool // takes the remaining trials if it returns true; may be nil
+	isLate func() bool // if it returns true, the search gives up as if no trials were left; may be nil
 }
 
 // maxPlaced is the longest order that is searched. Each operation takes a few hundred bytes of the stack, and Go ends a
@@ -43,15 +43,16 @@ func newModel(original porcupine.Model) *model {
 
 // finding is the result of a search.
 type finding struct {
-	whole   bool
+	whole   bool        // an order explains all responses
 	order   []operation // explains every response before blocked's response, or all responses
 	blocked *operation  // the first operation with an unexplained response; nil if whole, or if no trials were left
 	states  []any       // the states in which blocked was tried
 }
 
-// search searches for an order like porcupine does: it places one operation after the other, and backtracks when none
-// can follow. It remembers how far it came: the first end that no attempt passes belongs to the unexplained response.
-// Operations that are over first, by their effect or their response, are tried first.
+// search searches for a linearization, like porcupine does: it places one operation after the other into an order, and
+// backtracks when none can follow. It remembers how far it came: the first end of an operation that no attempt gets
+// past belongs to the operation whose response is unexplained. Operations with an earlier observed effect, or else an
+// earlier response, are tried first.
 //
 // The operations must be sorted by their calls. Optional operations may be placed or not.
 func (m *model) search(operations []operation) finding {
@@ -72,27 +73,28 @@ func (m *model) newSearch(operations []operation) *search {
 	return s
 }
 
+// search is the state of one search for an order.
 type search struct {
 	*model
-	closed entry // head of the calls and ends of unplaced operations that must be placed
-	open   entry // head of the calls of unplaced operations that do not end, or may be left out
-	placed []operation
+	closed entry               // head of the calls and ends of unplaced operations that must be placed
+	open   entry               // head of the calls of unplaced operations that do not end, or may be left out
+	placed []operation         // the order so far
 	key    [2]uint64           // hash of the set of placed operations
 	dead   map[[2]uint64][]any // states from which no order was found, by key
 
-	furthest int64 // the latest end at which an attempt failed
-	blocked  *operation
-	best     []operation
-	states   []any
+	furthest int64       // the latest end at which an attempt failed
+	blocked  *operation  // the operation that has this end
+	best     []operation // the order that was placed at that failure
+	states   []any       // the states of the model in which blocked was tried
 }
 
 // entry is the call or the end of an operation, in a linked list of the entries that are not placed yet.
 type entry struct {
 	op         *operation
-	position   int64
+	position   int64 // the time of the call or the end
 	isEnd      bool
-	key        [2]uint64
-	end        *entry // for a call, the entry of its end; nil if the operation may be left out
+	key        [2]uint64 // the operation's contribution to search.key
+	end        *entry    // for a call, the entry of its end; nil if the operation may be left out
 	prev, next *entry
 }
 
@@ -126,14 +128,15 @@ func (e *entry) linkAll(all []*entry) {
 	}
 }
 
-// trial is an operation that may be next.
+// trial is an operation that the model's Step has accepted as the next in the order.
 type trial struct {
 	*entry
-	after    any
+	after    any  // the state after the operation
 	readOnly bool // the operation changes nothing, and its effect was not observed
 }
 
-// pending is an operation that need not be placed, and was placed last.
+// pending marks that the operation that was just placed is a pending operation: it is optional or has no response, so
+// the order does not have to contain it at this position.
 type pending struct{ before any } // the state before the operation
 
 // placeAll places the remaining operations, starting in the given state. Operations that do not end are tried last,

@@ -49,8 +49,8 @@ func outputText(output any) string {
 	return text
 }
 
-// Describe returns a sentence that says which response no order explains, and what would have been correct. It does
-// not name the operations that contradict the response.
+// Describe returns a sentence that says which response no linearization of the history explains, and what would have
+// been correct. It does not name the operations that contradict the response.
 func (c *Contradiction) Describe(j explore.Judged) string {
 	op := j.Operations[c.Operation]
 	text := fmt.Sprintf("%s by client %d ", InputText(op), op.Client)

@@ -23,8 +23,8 @@ func StackOf(pcs []uintptr) (s Stack) {
 	return s
 }
 
-// ParseStack reads one goroutine of runtime.Stack. start begins with its go statement, and continues with the calls
-// that led to that if GODEBUG has tracebackancestors.
+// ParseStack reads one goroutine of runtime.Stack. The result start begins with the go statement that created the
+// goroutine. If GODEBUG has tracebackancestors, it continues with the calls that led to that statement.
 func ParseStack(text string) (calls, start Stack) {
 	own, origin, _ := strings.Cut(text, "\ncreated by ")
 	return parseCalls(own), parseCalls(origin)

@@ -15,7 +15,7 @@ import (
 
 const (
 	maxSteps = 10_000 // no further seed is probed once the runs have taken this many steps in total
-	controls = 4      // further runs of each kind, before a difference counts
+	controls = 4      // how often explain repeats a run with each clock, before a difference counts
 )
 
 // comparison runs each seed of a scenario twice in a synctest bubble: with the bubble's clock standing still, and with
@@ -25,12 +25,15 @@ type comparison struct {
 	body func(*check.Run)
 }
 
-// run runs a seed. The bubble's clock follows the virtual time if settle is set.
+// run runs a seed, and keeps that many events of its trace. The bubble's clock follows the virtual time if settle,
+// which waits until the bubble's other goroutines are blocked, is set.
 func (c comparison) run(seed uint64, keep int, settle func()) explore.Outcome {
 	natives.Probed = &natives.Bubble{Settle: settle}
 	return check.Execute(check.Settings{Name: c.name, Chooser: explore.Random.New(seed), Keep: keep}, c.body)
 }
 
+// probe compares the two runs of each seed, and returns the first problem. The zero Answer means that it has found
+// none.
 func (c comparison) probe(base uint64, seeds int) Answer {
 	for n, steps := 0, uint64(0); n < seeds && steps < maxSteps; n++ {
 		seed := explore.SeedAt(base, n)
@@ -43,7 +46,8 @@ func (c comparison) probe(base uint64, seeds int) Answer {
 		case natives.Probed.Caught != nil:
 			return Answer{Seed: seed, Problem: describeCatch(*natives.Probed.Caught)}
 		case natives.Probed.IsAllowed || still.Failure != nil && still.Failure.Blocked:
-			return Answer{} // The search will be blocked, too.
+			// The scenario allows real timers and goroutines, or it blocks, which the search itself will report.
+			return Answer{}
 		case !isSame(still, moving):
 			if problem := c.explain(seed); problem != "" {
 				return Answer{Seed: seed, Problem: problem}
@@ -54,7 +58,8 @@ func (c comparison) probe(base uint64, seeds int) Answer {
 	return Answer{}
 }
 
-// describeCatch returns a failure with the calls that lead to it, in the user's code and in dependencies.
+// describeCatch describes a use of a real goroutine or timer that a World has detected, with the calls that lead to it
+// in the user's code and in dependencies.
 func describeCatch(c natives.Catch) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "failed: %s\n  %s\nstack:\n", c.Key, strings.ReplaceAll(c.Message, "\n", "\n  "))
@@ -87,7 +92,7 @@ func (c comparison) explain(seed uint64) (problem string) {
 		suspects, isGuess := findSuspects(func(settle func()) { moving = c.run(seed, trace.All, settle) })
 		if !isSame(still, moving) {
 			problem = report(seed, still, moving, suspects)
-			if !isGuess { // On a busy machine, a goroutine may end before it is seen.
+			if !isGuess { // A guess is worth another run: on a busy machine, a goroutine may end before it is seen.
 				break
 			}
 		}

@@ -4,8 +4,9 @@
 // clock nearly does in a search. In the other it follows the virtual time, and other goroutines run between the steps.
 // Code that keeps to its Env cannot tell the two apart.
 //
-// That needs another process: a timer or channel that a library keeps from a bubble is a fatal error for its next user.
-// The process runs the test up to its check again, so package readonly keeps it from repeating any side effect.
+// The probe needs another process: if a library keeps a timer or a channel from a bubble, its next use outside the
+// bubble is a fatal error. That process runs the test again, up to the simulation in question. Package readonly keeps
+// it from repeating the test's side effects.
 //
 //	process.go         the request, the process and its answers
 //	compare.go         the runs in the bubble

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/natives"
 )
 
-// Some libraries save a few nanoseconds by calling these two functions through go:linkname. Both ignore a bubble.
+// Some libraries save a few nanoseconds by calling these two functions through go:linkname. Both return the real time,
+// even in a synctest bubble.
 
 //go:linkname runtimeNow time.now
 func runtimeNow() (sec int64, nsec int32, mono int64)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Code that reaches the runtime's clocks through go:linkname sees the virtual time of a synctest bubble.
 func TestLinkedClocksFollowTheBubble(t *testing.T) {
 	before := runtimeNanotime()
 	require.NoError(t, redirectLinkedClocks())

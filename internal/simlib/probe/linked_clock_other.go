@@ -4,5 +4,5 @@ package probe
 
 import "errors"
 
-// redirectLinkedClocks is not reached: package readonly starts no probe here.
+// redirectLinkedClocks is never called on these platforms, because package readonly starts no probe on them.
 func redirectLinkedClocks() error { return errors.ErrUnsupported }

@@ -30,28 +30,29 @@ const (
 	maxCPU   = 10 * time.Second // for the runs of one scenario
 )
 
-// Request names one check of a test binary.
+// Request asks a new process of the test binary to probe one check, such as a call of simtest.Check. A probe reruns the
+// check's scenarios in a synctest bubble, to find out whether they depend on Go's own timers, clock or goroutines.
 type Request struct {
 	Test      string
-	Check     int // how many checks the test has made before
-	Base      uint64
+	Check     int    // how many checks the test has made before
+	Base      uint64 // the base seed
 	Scenarios []Scenario
 }
 
 // Scenario is a scenario of the check.
 type Scenario struct {
 	Name  string
-	Seeds int // at most
+	Seeds int // the most seeds to probe
 }
 
 // Answer is the result for one scenario.
 type Answer struct {
-	Seed      uint64 // of the Problem
+	Seed      uint64 // the seed that has shown the Problem
 	Problem   string // the report, if the scenario depends on what its World does not control
 	Unchecked string // why the scenario was not probed, or empty
 }
 
-// Send starts this binary with args, which must lead it to Requested. It returns an answer for each scenario.
+// Send starts this binary with args, which must make it call Requested. It returns an answer for each scenario.
 func (r Request) Send(ctx context.Context, args []string) (answers []Answer) {
 	output, err := r.run(ctx, args)
 	for line := range strings.Lines(output) {
@@ -157,7 +158,8 @@ func respond(a Answer) {
 	fmt.Fprintf(os.Stderr, "\n%s%s\n", answerPrefix, text)
 }
 
-// watch ends a process whose runs take too long or stand still, as they do in a sync.Mutex. It runs outside the bubble.
+// watch ends the process if its runs take too long or are stuck, for example on a sync.Mutex. It runs outside the
+// bubble.
 func watch(began *atomic.Int64) {
 	const interval, maxIdle = 10 * time.Millisecond, 25
 	busy := []metrics.Sample{

@@ -23,9 +23,12 @@ import (
 
 const maxSuspects = 8
 
-// findSuspects makes a run, and describes the lines that have started a goroutine or a timer, or may have read the
-// clock. The runtime has no hook for these. So a memory profile of all allocations shows the timers, and which code has
-// run; the source of that code shows who reads the clock.
+// findSuspects calls run, and describes the lines that have bypassed the simulator: they have started a goroutine or a
+// timer, or may have read the real clock. The runtime has no hook for these actions. So a memory profile of all
+// allocations shows the timers, and which code has run; the source of that code shows which lines read the clock.
+//
+// run calls settle to wait until the other goroutines of its synctest bubble are blocked. isGuess says that the lines
+// are only in packages that have run, and may not have run themselves.
 func findSuspects(run func(settle func())) (all []string, isGuess bool) {
 	s := suspects{deeds: map[string][]string{}, known: map[string]bool{}}
 	for id := range goroutines.All() {
@@ -109,7 +112,8 @@ func (s suspects) addTimer(stack natives.Stack) {
 // linkedRead keeps the allocation of noteLinkedRead on the heap.
 var linkedRead atomic.Pointer[string]
 
-// noteLinkedRead makes a call of the runtime's clock appear in the memory profile.
+// noteLinkedRead makes a read of the runtime's clock through go:linkname, as some libraries do it, appear in the memory
+// profile.
 func noteLinkedRead() { linkedRead.Store(new(string)) }
 
 // addLinkedRead adds a suspect if the stack of an allocation comes from noteLinkedRead.
@@ -125,7 +129,8 @@ func (s suspects) addLinkedRead(stack natives.Stack) {
 	}
 }
 
-// addLibrary adds the first call of a dependency that reads the clock.
+// addLibrary adds the user's line on a stack if that line calls into a dependency whose source reads the clock. It
+// examines each package of a dependency only once.
 func (s suspects) addLibrary(stack natives.Stack) {
 	caller, _ := stack.Culprit()
 	for _, line := range stack[:max(slices.Index(stack, caller), 0)] {
@@ -184,7 +189,8 @@ func readsClock(node ast.Node) bool {
 	return ok && of.Name == "time" && slices.Contains([]string{"Now", "Since", "Until"}, selector.Sel.Name)
 }
 
-// through names the library that a line of a stack calls, if any.
+// through returns " in package P" for the library that a line of a stack calls. It returns "" if the line calls no
+// library, or package time.
 func through(stack natives.Stack, line frames.Line) string {
 	if at := slices.Index(stack, line); at > 0 && packageOf(stack[at-1].Function) != "package time" {
 		return " in " + packageOf(stack[at-1].Function)

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Point is where a replay stops: after a step, or after the first event with a text, whichever comes first.
+// Point is where a replay stops: after a step, or after the first event that contains a text, whichever comes first.
 type Point struct {
 	Step uint64 // 0: none
 	Text string // "g1 pushed"; empty: none

@@ -9,12 +9,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
+// A stop.Point says where a replay stops.
 func TestAPointIsSetByAStepOrAText(t *testing.T) {
 	for point, want := range map[stop.Point]bool{{}: false, {Step: 1}: true, {Text: "pushed"}: true} {
 		require.Equal(t, want, point.IsSet(), "%+v", point)
 	}
 }
 
+// The lane of an event names its node and its task: "g1/push".
 func TestAnEventMatchesWithItsLaneNodeOrKind(t *testing.T) {
 	event := trace.Event{Lane: "g1/push", Kind: trace.Note, Text: "pushed 3"}
 	for text, want := range map[string]bool{

@@ -13,22 +13,23 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Limits of what a story shows of a history without an order.
+// Limits of how much a story, the text report of a failure, shows of a history that is not linearizable.
 const (
 	maxContradictions = 3
 	maxOperations     = 8 // for each contradiction
 )
 
-// Contradictions returns the part of Text about a history that no order explains. It is empty for other failures.
+// Contradictions returns the part of Text that explains why a history is not linearizable. It is empty for other
+// failures.
 func (s Story) Contradictions() string {
 	var b strings.Builder
 	s.contradictions(&b)
 	return b.String()
 }
 
-// contradictions shows the responses that no order explains, if they are the failure, each with the operations
-// that cannot all be true with it. It returns the time of the first of these responses, or the maximum time if
-// there is none, and the operations that it has shown for that response.
+// contradictions writes the responses that no linearization explains, if they are the run's failure. With each response
+// it lists the operations that together contradict it. It returns the time of the first of these responses, or the
+// maximum time if there is none, and the operations that it has listed for that response.
 func (s Story) contradictions(b *strings.Builder) (first time.Duration, c citation) {
 	first = math.MaxInt64
 	left, undecided := maxContradictions, ""

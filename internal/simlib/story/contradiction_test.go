@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// kept returns the story of a run whose clients call the operations in query.
+// kept runs query, which records operations on a key-value store, and checks that their history is linearizable. It
+// returns the run's story, which is its report for people, with all events kept.
 func kept(query func(h *check.History, sleep func())) story.Story {
 	o := check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
 		w, h := r.World(sim.Config{}), r.NewHistory()

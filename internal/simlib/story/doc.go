@@ -21,7 +21,7 @@
 //	  +14.200s  g1/push     note     push 2 windows of j1
 //	replay: go test ./scenarios -run '^TestScenarios$/^stale-backpressure$' -sim.replay=out/stale-8f3a.json
 //
-// If no order explains a history, the unexplained response follows the failure, with what would have been right
+// If a history is not linearizable, the unexplained response follows the failure, with what would have been right
 // and the operations that contradict it (see package linear):
 //
 //	read by client 1 returned 5; 1 would have been correct
@@ -31,12 +31,12 @@
 //
 // Concurrent operations follow. The events are then the messages, waits and facts that these operations have caused.
 //
-// If the failure's message names a generated ID, such as that of a job, the story lists what happened to it and to the
+// If the failure's message names a generated ID, such as a job's ID, the story lists what happened to it and to the
 // nodes that the message names. The last events are then left out, unless they concern that ID too. A data race gets
 // the source of its two lines, and the last events of its two tasks.
 //
-// A story uses only traces, lanes, choices and outcomes, and does not depend on what the nodes do. The same
-// failure always produces the same text. Only the story of a reduced failure says which choices matter
+// A story uses only traces, choices and outcomes, and knows nothing of the program that the nodes run. The same
+// failure always produces the same text. Only the story of a shrunk failure says which choices matter
 // ([Reduce]).
 //
 //simvet:outside it reports on runs that have ended

@@ -92,7 +92,8 @@ func (s Story) Matters() string {
 	return text + "; no fault is needed:"
 }
 
-// withoutIt says what happens in the run without some choices, unless it passes.
+// withoutIt returns a remark that names the failure of the run without the given choices. It returns "" if the run
+// passes without one of them, or was not tried without it.
 func (s Story) withoutIt(choices []trace.Choice) string {
 	for _, c := range choices {
 		if flip, tried := s.Flips[c.Key]; !tried || flip.Passes {
@@ -155,7 +156,8 @@ func (s Story) involved() []string {
 	return slices.Sorted(maps.Keys(nodes))
 }
 
-// nodeOf returns the node of a lane such as "g1", "g1/push" or, for a later incarnation, "g1#1/push".
+// nodeOf returns the node of a lane, which is the node or task of an event in a trace: "g1", "g1/push" or, for a later
+// incarnation, "g1#1/push".
 func nodeOf(lane string) string {
 	node, _, _ := strings.Cut(lane, "/")
 	node, _, _ = strings.Cut(node, "#")
@@ -197,7 +199,7 @@ func describe(e trace.Event) string {
 	return fmt.Sprintf("%s %s %s %s", when(e.At), e.Lane, e.Kind, e.Text)
 }
 
-// moments lists the moments that decided the outcome, and what happened then.
+// moments lists the steps of the run at which the failure became likely, and what happened in them.
 func (s Story) moments(b *strings.Builder) {
 	if len(s.Moments) == 0 {
 		return

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// reduced returns the story of backpressure, after shrinking.
+// reduced returns the story (the report of a failing run) of the function backpressure, as it is after shrinking. A
+// choice "matters" if shrinking has kept it.
 func reduced() story.Story {
 	s := backpressure()
 	s.Outcome.Trace = append([]trace.Event{
@@ -46,7 +47,8 @@ func reduced() story.Story {
 	return s
 }
 
-func TestAMomentOfSeveralStepsHasTheChoicesThatWereMadeInThem(t *testing.T) {
+// An explore.Moment is a step, or a range of steps, that has decided the outcome of the run.
+func TestADecisiveRangeOfStepsListsItsChoices(t *testing.T) {
 	s := reduced()
 	for i, c := range s.Outcome.Choices {
 		if c.Key == "stall g1#0/push 7" {

@@ -18,10 +18,11 @@ import (
 // maxOperationRows limits the events of the cited operations.
 const maxOperationRows = 40
 
-// citation is the operations that a story names for a wrong response.
+// citation has the client operations that a story, the report of a failed run, cites to explain a wrong response.
 type citation struct {
 	history []trace.Operation
-	cited   []int // the operation with the wrong response, then the other operations, the most informative first
+	// Indexes of history: the operation with the wrong response, then the others, the most informative first.
+	cited []int
 }
 
 // operationRow is a line about an operation.
@@ -30,7 +31,7 @@ type operationRow struct {
 	position   int64 // of the operation's call in the history; orders the rows of one step
 	at         time.Duration
 	client     int
-	lane, text string
+	lane, text string // lane is the node or task that acts, such as "g1" or "g1/push"
 }
 
 // operationEvents lists what the cited operations have caused until the wrong response. It writes nothing, and returns
@@ -164,8 +165,8 @@ func (s Story) timedWait(op trace.Operation, step race.Action, earlier []race.Ac
 	return ""
 }
 
-// lineOf returns the line that has sent a message. Package rpc sends a reply after its handler has returned, so a
-// reply has the last line at which the handler's own function waited, or else the line that declares the handler.
+// lineOf returns the source line that has sent a message. Package rpc sends a reply after its handler has returned, so
+// a reply gets the last line at which the handler's own function waited, or else the line that declares the handler.
 func (s Story) lineOf(op trace.Operation, send race.Action) (place string) {
 	var start []uintptr
 	for _, site := range s.Outcome.Sites {
@@ -188,7 +189,8 @@ func (s Story) lineOf(op trace.Operation, send race.Action) (place string) {
 	return place
 }
 
-// placeOf returns the innermost line of a site in parentheses, or "".
+// placeOf returns, in parentheses, the innermost source line of a site: the stack at which a task has waited or acted.
+// It returns "" if the stack has no line of the code under test.
 func placeOf(site trace.Site) string {
 	if innermost := frames.UnderTest(site.Stack, 1); len(innermost) > 0 {
 		return fmt.Sprintf(" (%v)", innermost[0])

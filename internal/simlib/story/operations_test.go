@@ -30,11 +30,13 @@ const (
 	ping       rpc.Method[int, int]    = "ping"
 )
 
+// tickets is the model of a counter that hands out the numbers 1, 2, 3 and so on.
 var tickets = porcupine.Model{Init: func() any { return 0 }, Step: func(state, _, output any) (bool, any) {
 	return output == state.(int)+1 || output == check.NoAnswer{}, state.(int) + 1
 }}
 
-// serveTickets counts every request, including the first few, which fail. The request "slow" takes a minute.
+// serveTickets responds to each request with the next number. The first failures requests fail, but still use up a
+// number. The request "slow" takes a minute.
 func serveTickets(env core.Env, failures int) {
 	count := 0
 	_, _ = rpc.Start(env, ":1", rpc.Config{}, func(n *rpc.Node) {
@@ -55,8 +57,8 @@ func serveTickets(env core.Env, failures int) {
 	})
 }
 
-// retriedTicket returns the report of a run in which a retry takes another ticket, beside a stalled operation and
-// calls that belong to no operation.
+// retriedTicket returns the report of a run that is not linearizable, because each retry of a failed request uses up
+// another ticket. The run also has a stalled operation, and pings that belong to no operation.
 func retriedTicket(failures int) string {
 	o := check.Execute(check.Settings{Keep: trace.All, Chooser: choice.NewReplayer(nil, nil)}, func(r *check.Run) {
 		w, h := r.World(sim.Config{}), r.NewHistory()
@@ -88,7 +90,7 @@ func retriedTicket(failures int) string {
 	return story.Story{Outcome: o, Seed: 1, Strategy: "random"}.Text()
 }
 
-func TestTheEventsOfAWrongHistoryAreCausedByItsOperations(t *testing.T) {
+func TestAReportOfAHistoryShowsOnlyTheEventsThatItsOperationsCaused(t *testing.T) {
 	text := retriedTicket(2)
 	assert.Regexp(t, `operations_test.go:\d+\), arrives`, text)
 	golden(t, "retry", regexp.MustCompile(`go:\d+`).ReplaceAllString(text, "go:N"))
@@ -109,7 +111,7 @@ func TestALongOperationKeepsItsFirstAndLastEvents(t *testing.T) {
 	assert.Less(t, strings.Count(text, "\n"), 55)
 }
 
-func TestConcurrentOperationsAreLimited(t *testing.T) {
+func TestAReportListsALimitedNumberOfConcurrentOperations(t *testing.T) {
 	text := kept(func(h *check.History, _ func()) {
 		h.Call(9, model.Get{Key: "a"}).Return(model.None[string]())
 		h.Call(9, model.Get{Key: "b"})

@@ -9,7 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestTheOriginSaysWhatIsKnownOfTheChoices(t *testing.T) {
+// In a Story, Asked is the number of a run's choices, and Loud is the number that were not the default. Shrunk is that
+// number before shrinking, and Base is the campaign's base seed.
+func TestOriginNamesTheSeedAndCountsTheChoices(t *testing.T) {
 	for want, s := range map[string]story.Story{
 		", strategy pct":                                               {},
 		" (run 3 from base 1), strategy pct":                           {Run: 3, Base: 1},
@@ -23,7 +25,7 @@ func TestTheOriginSaysWhatIsKnownOfTheChoices(t *testing.T) {
 	}
 }
 
-func TestOnlyAReducedRunSaysHowManyChoicesMatter(t *testing.T) {
+func TestOnlyAShrunkRunSaysHowManyChoicesMatter(t *testing.T) {
 	one, two := explore.Choices{"fault disk 0": 1}, explore.Choices{"pick a 0": 1, "stall b 0": 1}
 	for want, s := range map[string]story.Story{
 		"": {Choices: one},

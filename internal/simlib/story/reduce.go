@@ -8,9 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Reduce shrinks a failure that a campaign found. It returns the failure file to write, and the story, which
-// does not yet have the command that replays the file. If shrinking fails, both describe the original failure,
-// and the story says so.
+// Reduce shrinks a failure that a campaign found. It returns the failure file to write, and the story (the failure's
+// description for people), which does not yet have the command that replays the file. base is the campaign's base seed.
+// If shrinking fails, the file and the story describe the original failure, and the story says so.
 func Reduce(
 	ctx context.Context, shrinking explore.Shrinking, body explore.Body, base uint64, found explore.Found,
 ) (explore.File, Story) {
@@ -27,7 +27,8 @@ func Reduce(
 	return shrunk.File, s
 }
 
-// maxMoments limits the search for the decisive moments where runs are slow, as the runs of real programs are.
+// maxMoments limits the search for the decisive moments: the steps after which a run becomes much more likely to fail.
+// It matters where runs are slow, as the runs of real programs are.
 const maxMoments = 2 * time.Minute
 
 // Explain returns the most detailed story of a failure that was replayed and still fails. It verifies the

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Limits of what a story shows of the end of a run.
+// Limits of what a story shows of the end of a run, and of its settings.
 const (
 	tailEvents = 20
 	tailFaults = 20
@@ -23,11 +23,11 @@ const (
 	maxSettings = 12
 )
 
-// Story describes a failed run and its origin.
+// Story is the report of a failed run: what failed, what led to it, and how to replay it.
 type Story struct {
-	Outcome  explore.Outcome // of the failed run, with its trace if it was kept
+	Outcome  explore.Outcome // the result of the failed run, with its trace if it was kept
 	Seed     uint64
-	Base     uint64 // of the campaign
+	Base     uint64 // the base seed of the campaign
 	Run      int    // number of the run in the campaign, from 1; 0: replayed from a file
 	Strategy string
 	Asked    uint64 // number of choices asked for; 0: not counted
@@ -40,8 +40,8 @@ type Story struct {
 	Runs   int // number of runs that shrinking took; 0: it was done earlier
 	// Unverified is the number of remaining choices that are not known to matter.
 	Unverified int
-	IsCutShort bool                    // see explore.Shrunk
-	Choices    explore.Choices         // remaining choices of a reduced run
+	IsCutShort bool                    // a limit has ended the shrinking
+	Choices    explore.Choices         // the choices that shrinking has left
 	Flips      map[string]explore.Flip // result of the run without each of them, as far as known
 	Closest    *explore.Closest        // the passing run that differs least; nil: not known
 	Moments    []explore.Moment        // the moments that decided the outcome
@@ -69,8 +69,8 @@ func OfReplay(f explore.File, answer explore.Answer, replay string) Story {
 	return s
 }
 
-// OfShrunk returns the story of a failure that a campaign found and that was then reduced. replay is the
-// command that replays the reduced failure.
+// OfShrunk returns the story of a failure that a campaign found and that was then shrunk. replay is the command that
+// replays the shrunk failure.
 func OfShrunk(base uint64, found explore.Found, shrunk explore.Shrunk, replay string) Story {
 	s := Of(base, found, replay)
 	s.Outcome, s.Asked, s.Loud = shrunk.Outcome, shrunk.Asked, len(shrunk.File.Choices)
@@ -93,6 +93,7 @@ func (s Story) Text() string {
 	b.WriteString(lines.Text(s.Outcome, s.Choices, s.Flips))
 	s.origin(&b)
 	s.rareBranches(&b)
+	// A failure that was noticed late has been moved back in the trace, to the step of the violation.
 	if moved := slices.IndexFunc(s.Outcome.Trace, race.IsMoved); moved >= 0 {
 		s.Outcome.Trace = s.Outcome.Trace[:moved+1]
 		s.faults(&b)
@@ -238,7 +239,7 @@ func (s Story) faults(b *strings.Builder) {
 
 // events lists the last events up to the time until. For a non-linearizable history, that is the time of the wrong
 // response. For a run without progress, it is when progress stopped. Otherwise it is the end of the run. events omits
-// steps, because what a task did in a step has its own lines, and faults, which are listed above. For a reduced run, it
+// steps, because what a task did in a step has its own lines, and faults, which are listed above. For a shrunk run, it
 // lists only events of the nodes that the choices or the failure concern.
 func (s Story) events(b *strings.Builder, until time.Duration) {
 	nodes, suffix := s.involved(), ""

@@ -17,8 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// golden compares a story with its golden file. Every caller also asserts what the story must say, so that rewriting
-// the files cannot hide a worse story.
+// golden compares a story, the text report of a failure, with its golden file. Every caller also asserts what the story
+// must say, so that rewriting the files cannot hide a worse story.
 func golden(t *testing.T, name, text string) {
 	t.Helper()
 	path := filepath.Join("testdata", name+".txt")
@@ -35,6 +35,7 @@ func golden(t *testing.T, name, text string) {
 
 func at(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }
 
+// backpressure returns the story of a made-up failure, in which a gate pushes windows at the level REJECT.
 func backpressure() story.Story {
 	events := []trace.Event{
 		{ID: 1, At: 0, Lane: "g1", Kind: trace.Node, Text: "boot"},
@@ -61,7 +62,7 @@ func backpressure() story.Story {
 	}
 }
 
-func TestStoryHasAllThatIsNeeded(t *testing.T) {
+func TestStoryHasTheFailureSeedSettingsEventsAndReplayCommand(t *testing.T) {
 	text := backpressure().Text()
 	golden(t, "backpressure", text)
 	lines := strings.Split(text, "\n")

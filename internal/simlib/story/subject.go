@@ -12,18 +12,21 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Limits of what a story shows about the subject of its failure.
+// Limits of what a story, the report of a failing run, shows about the subject of its failure: the tasks, IDs and nodes
+// that the failure's message names.
 const (
-	maxMilestones = 30
-	eventsOfTask  = 6
+	maxMilestones = 30 // events about the IDs and nodes
+	eventsOfTask  = 6  // last events of each task of a data race
 )
 
-// dataRaceKey begins the key of a data race, as sim.KeyDataRace does. Its two lines follow.
+// dataRaceKey begins the key of a data race, as sim.KeyDataRace does. The rest of the key is the two source lines that
+// race.
 const dataRaceKey = "data race at "
 
-// subjectEvents lists the events about what the failure's message names: the tasks of a data race, or else generated
-// IDs and nodes. It reports whether these replace the run's last events. They do if the run has gone on with other
-// things, as it has when a check fails at its end. rest is the trace without the lines that need not be shown again.
+// subjectEvents writes the events about what the failure's message names: the tasks of a data race, or else generated
+// IDs and nodes. replacesEnd reports whether the story should show these events instead of the run's last events. It
+// should if the last events are about other things, as when a check fails at the end of the run. rest is the trace
+// without the log lines that were written here.
 func (s Story) subjectEvents(b *strings.Builder) (replacesEnd bool, rest []trace.Event) {
 	f, all := s.Outcome.Failure, s.Outcome.Trace
 	subject := race.SubjectOf(f.Message, all)

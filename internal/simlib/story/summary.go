@@ -18,9 +18,9 @@ import (
 // Limits of a summary.
 const (
 	minColumns     = 60
-	maxLaneColumns = 22
-	maxRowLines    = 2 // about how many lines an event may take
-	maxDrawn       = 2 // settings that are named
+	maxLaneColumns = 22 // width of a lane's name; a lane is the node or task of an event
+	maxRowLines    = 2  // about how many lines an event may take
+	maxDrawn       = 2  // how many settings drawn describes one by one
 )
 
 // Summary returns the failure and the few events that led to it, in lines of at most the given number of columns (at
@@ -55,7 +55,8 @@ func (s Story) Summary(columns int) string {
 	return b.String()
 }
 
-// drawn describes the remaining choices that were made before the first step: they are settings, not events.
+// drawn describes the choices that shrinking has left and that were made before the first step: they are settings of
+// the run, not events.
 func (s Story) drawn() string {
 	var texts []string
 	for _, c := range s.decisive() {
@@ -74,7 +75,7 @@ func (s Story) drawn() string {
 
 // summaryRow is an event or a choice.
 type summaryRow struct {
-	mark       rune
+	mark       rune // '>' for a choice, '!' for the event at which the failure shows, or a space
 	at         time.Duration
 	step       uint64
 	lane, text string

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
+// In a summary, ">" marks a choice of the simulator, such as a delay, and "!" marks the failure.
 func TestASummaryMarksChoiceAndFailureAndFitsItsWidth(t *testing.T) {
 	s := backpressure()
 	s.Outcome.Trace = append(s.Outcome.Trace, trace.Event{ID: 8, Step: 1204, At: at(14200), Kind: trace.Fail, Cause: 7})

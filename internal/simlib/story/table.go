@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// table aligns columns, except the last one.
+// table formats rows of text with aligned columns. The last column is not padded.
 type table struct {
 	rows   [][]string
 	widths []int

@@ -8,7 +8,7 @@ import (
 // A ban is a symbol or import whose results no seed reproduces.
 type ban struct {
 	symbol  string // as go doc names it; "path.*" is every function and variable of a package
-	instead string
+	instead string // what to use instead
 	why     reason
 }
 

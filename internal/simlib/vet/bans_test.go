@@ -38,14 +38,15 @@ func TestFindingsNameWhatTheyAreAbout(t *testing.T) {
 	}
 }
 
-// The test data must deliberately use every row of the tables, because a typing mistake in a symbol would ban nothing.
+// The test data in testdata/src/planted must deliberately violate every ban, because a typing mistake in a symbol would
+// ban nothing.
 func TestEveryBanIsPlanted(t *testing.T) {
 	planted, err := os.ReadFile(filepath.FromSlash("../../../sim/simvet/testdata/src/planted/symbols.go"))
 	require.NoError(t, err)
 	for _, b := range bannedSymbols() {
 		if strings.HasPrefix(b.symbol, "log/slog.") || strings.HasSuffix(b.symbol, ".*") ||
 			slices.Contains(libraries(), b) {
-			continue // one member represents its family, and the planted code imports no library
+			continue // one example stands for all such symbols, and the test data imports no third-party library
 		}
 		symbol := strings.NewReplacer("(", `\(`, ")", `\)`, "*", `\*`).Replace(b.symbol)
 		symbol = strings.TrimPrefix(symbol, "google.golang.org/protobuf/")

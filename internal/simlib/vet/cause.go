@@ -42,10 +42,10 @@ func (r reason) cause() Cause {
 // A violation is a finding without its position. A violation about a //simvet:allow comment has only a message.
 type violation struct {
 	message  string
-	what     string
+	what     string // what the code uses, such as "go statement"
 	why      reason
 	declared string // the name of an import or package variable
-	imported bool
+	imported bool   // declared is the name of an import
 }
 
 func newViolation(what, instead string, why reason) violation {

@@ -108,7 +108,8 @@ func relative(dir, file string) string {
 	if err != nil {
 		return file
 	}
-	resolved, _ := filepath.EvalSymlinks(root) // The go command resolves symbolic links, unless PWD has them.
+	// The go command resolves symbolic links in file names, unless $PWD names the folder through them.
+	resolved, _ := filepath.EvalSymlinks(root)
 	for _, folder := range []string{root, resolved} {
 		if name, err := filepath.Rel(folder, file); err == nil && filepath.IsLocal(name) {
 			return filepath.ToSlash(name)

@@ -11,12 +11,13 @@ type Symptom int
 
 // The symptoms that a finding can explain.
 const (
-	Divergence   Symptom = iota // a seed has two traces
+	Divergence   Symptom = iota // two runs with the same seed differ
 	NoTask                      // a goroutine that is not a task has called the Env
 	RealDeadline                // a task has waited under a deadline of the machine's clock
 )
 
-// Hints returns the findings of Quick that can cause a symptom, in the code that a test function reaches.
+// Hints returns the findings of [Quick], the check without type information, that can cause a symptom, in the code that
+// a test function reaches.
 func Hints(folder, test string, symptom Symptom) []Finding {
 	return slices.DeleteFunc(quickIn(folder, test), func(f Finding) bool { return !f.violation.causes(symptom) })
 }
@@ -38,6 +39,7 @@ type code struct {
 	ast.Node
 }
 
+// namesOf returns the name of a declared function, or the names of the declared variables that may hold functions.
 func namesOf(d ast.Decl) (names []*ast.Ident) {
 	switch d := d.(type) {
 	case *ast.FuncDecl:
@@ -58,7 +60,8 @@ func holdsFunctions(value ast.Expr) bool {
 	return !isCall
 }
 
-// reachedFrom returns the roots, and the functions, methods and variables of the files whose names they reach.
+// reachedFrom returns the roots, and all functions, methods and variables of the files that the roots refer to by name,
+// directly or indirectly.
 func reachedFrom(roots []code, files []quickFile) []code {
 	declared := map[string][]code{}
 	for _, f := range files {

@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// hinted is the source of a test file. TestFits uses only what the simulator controls, and TestDoesNot reaches code
+// that it does not control.
 const hinted = `package a
 
 import (

@@ -18,9 +18,9 @@ import (
 	"strings"
 )
 
-// Everything loads the package that pattern names in dir, and checks all of its files, whatever its comments say about
-// Worlds. With tests, that includes its test files. The error names what does not compile; the findings then cover the
-// code that does compile.
+// Everything loads the package that pattern names in dir, and checks all of its files, even files that a simvet:outside
+// comment exempts. With tests, that includes its test files. The error names what does not compile; the findings then
+// cover the code that does compile.
 //
 // It reads the compiler's export data with package go/importer, so the go command must be of the release that has built
 // this program. That holds for a test. Package simvet has the loader for other cases.

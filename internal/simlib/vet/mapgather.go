@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// gather records that all iterations update target with one kind of operation, such as max. It rejects a second kind on
-// the same target, because the result could then depend on the map's order.
+// gather records that all iterations of a range over a map update target with one kind of operation, such as max. It
+// rejects a second kind on the same target, because the result could then depend on the map's order.
 func (t *iteration) gather(target ast.Expr, way string) {
 	text := types.ExprString(target)
 	if before, ok := t.gathered[text]; ok && before != way {
@@ -19,6 +19,7 @@ func (t *iteration) gather(target ast.Expr, way string) {
 	t.targets[target] = true
 }
 
+// isFresh reports whether e is the blank identifier, or a variable that lives only for one iteration.
 func (t *iteration) isFresh(e ast.Expr) bool {
 	id, ok := e.(*ast.Ident)
 	if !ok {
@@ -157,8 +158,8 @@ func (t *iteration) atOwnKey(e ast.Expr, stack []ast.Node) bool {
 	return ok && index.X == e && t.isKey(index.Index)
 }
 
-// hasNoEffect reports whether a call certainly has no effect besides its result. Since package variables are
-// banned, a function that receives only plain values cannot reach anything to change.
+// hasNoEffect reports whether a call certainly has no effect besides its result. Since package variables are banned, a
+// function that receives only values without references (see isPlain) cannot reach anything to change.
 func (t *iteration) hasNoEffect(call *ast.CallExpr) bool {
 	if t.v.info.Types[call.Fun].IsType() || t.builtinName(call) != "" {
 		return true

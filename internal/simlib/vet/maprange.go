@@ -39,16 +39,17 @@ func rangeVariable(info *types.Info, e ast.Expr) types.Object {
 	return nil
 }
 
-// An iteration records what the body of a range over a map does, as far as the order could matter.
+// An iteration records what the body of a range over a map does, as far as the order could matter. To gather is to
+// accumulate into a variable outside the loop, such as a sum, a map or a slice.
 type iteration struct {
 	v     *checker
 	key   types.Object
-	fresh map[types.Object]bool // variables of a single iteration
+	fresh map[types.Object]bool // the variables that exist only within one iteration
 
-	gathered  map[string]string // what all iterations write to, and how; only one way is allowed
+	gathered  map[string]string // by expression that is gathered into: the kind of update, which must not vary
 	collected []string          // the gathered slices, which must be sorted afterwards
 	targets   map[ast.Expr]bool // where a gathered expression is the target of its own update
-	exit      string            // the constants that an iteration returns
+	exit      string            // the return statement in the body, as text; "" if there is none
 	fault     string            // the first dependency on the order
 }
 
@@ -96,6 +97,7 @@ func (t *iteration) statement(s ast.Stmt) {
 	}
 }
 
+// freshIn records the variable that an inner range declares in e. An assignment to an existing variable is a fault.
 func (t *iteration) freshIn(e ast.Expr) {
 	if id, ok := e.(*ast.Ident); ok && t.v.info.Defs[id] != nil {
 		t.fresh[t.v.info.Defs[id]] = true
@@ -115,7 +117,8 @@ func (t *iteration) declare(s ast.Stmt) {
 	})
 }
 
-// checkReturn accepts returns of constants that are the same everywhere: a test for existence.
+// checkReturn accepts a return statement if all returns in the loop have the same constants. Such a loop only tests
+// whether some element exists, which does not depend on the order.
 func (t *iteration) checkReturn(s *ast.ReturnStmt) {
 	exit := "return"
 	for _, e := range s.Results {

@@ -62,6 +62,7 @@ func quickIn(folder, function string) []Finding {
 	return findings
 }
 
+// quick is the state of one call of Quick.
 type quick struct {
 	fset    *token.FileSet
 	drawn   map[string]report // package variables whose value differs from process to process
@@ -90,7 +91,7 @@ func importNames(file *ast.File) map[string]string {
 	return names
 }
 
-// drawnVariables collects the package variables that are initialized with a random number or the time.
+// drawnVariables adds to q.drawn the package variables that are initialized with a random number or the time.
 func (q *quick) drawnVariables(f quickFile) {
 	for _, declared := range f.Decls {
 		variables, ok := declared.(*ast.GenDecl)
@@ -179,7 +180,8 @@ func (f quickFile) importedAs(n ast.Node) string {
 // corePath is the package that declares Env.
 const corePath = "github.com/windtunnel/windtunnel/core"
 
-// banned returns the ban of what a node of the syntax selects, unless that cannot make runs differ.
+// banned returns the ban that applies to the symbol which a syntax node uses. It ignores bans of symbols that cannot
+// make runs differ.
 func (f quickFile) banned(n ast.Node) (b ban, symbol string, banned bool) {
 	symbol = cmp.Or(f.importedAs(n), f.timeoutOfClient(n), f.methodOfLibrary(n))
 	if symbol == "" || slices.Contains(allowedSymbols(), symbol) {
@@ -208,9 +210,9 @@ func (f quickFile) timeoutOfClient(n ast.Node) string {
 	return ""
 }
 
-// methodOfLibrary returns the banned method that a node calls. Without types, that is a method of this name in a
-// library that the file imports. The Wait methods of package core are recognized by their arguments: core.Signal.Wait
-// has two, and core.Group.Wait has none.
+// methodOfLibrary returns the banned method that a syntax node calls, or "". Without type information, it matches by
+// name against the banned methods of the libraries that the file imports. The Wait methods of package core are told
+// apart by their arguments: core.Signal.Wait has two, and core.Group.Wait has none.
 func (f quickFile) methodOfLibrary(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {

@@ -76,7 +76,7 @@ func (v *checker) builtin(id *ast.Ident, name string) {
 	}
 }
 
-// fullName returns the name of an object as used in the tables.
+// fullName returns the name of an object in the form in which bannedSymbols and allowedSymbols list it.
 func fullName(obj types.Object) string {
 	if f, ok := obj.(*types.Func); ok {
 		return f.Origin().FullName()
@@ -94,8 +94,8 @@ func isFunctionOrVariable(obj types.Object) bool {
 	return false
 }
 
-// declaredHere reports whether the lock is declared in this package. Its declaration has then been checked
-// already, and an exception there also covers its use.
+// declaredHere reports whether the mutex of a call of Lock is declared in this package. Its declaration has then been
+// checked already, and an exception there also covers its use. stack has the syntax nodes around the name Lock.
 func (v *checker) declaredHere(stack []ast.Node) bool {
 	sel, ok := stack[len(stack)-1].(*ast.SelectorExpr)
 	if !ok {

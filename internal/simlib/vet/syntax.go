@@ -86,7 +86,8 @@ func (v *checker) rangeOver(loop *ast.RangeStmt, stack []ast.Node) {
 	}
 }
 
-// hasTerm reports whether t is of kind T, or is a type parameter that may be.
+// hasTerm reports whether the underlying type of t is a T, or t is a type parameter whose constraint has such a type as
+// one of its terms.
 func hasTerm[T types.Type](t types.Type) bool {
 	if t == nil {
 		return false

@@ -44,8 +44,8 @@ func (v *checker) isSentinel(spec *ast.ValueSpec, i int) bool {
 	return name == "errors.New" || name == "fmt.Errorf"
 }
 
-// isTable reports whether a variable is effectively a constant: unexported, with plain values, and never
-// written.
+// isTable reports whether a variable is effectively a constant: it is unexported, is never written, and holds plain
+// values, whose copies give no access to the original.
 func (v *checker) isTable(name *ast.Ident, written map[types.Object]bool) bool {
 	obj := v.info.Defs[name]
 	if obj == nil || obj.Exported() || written[obj] {

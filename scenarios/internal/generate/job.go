@@ -27,6 +27,7 @@ const (
 	Refused    = "refused"      // all of its requests fail, so it provides no values
 )
 
+// feature is a group of job settings that a run either varies or leaves at their defaults.
 type feature string
 
 const (
@@ -47,7 +48,7 @@ type Jobs struct {
 	run                *check.Run
 	shape              topo.Shape
 	features           []feature
-	label              string
+	label              string // the job or workflow that is being drawn; prefixes the names of its choices
 }
 
 // NewJobs draws the features of a run on a cluster. A workflow takes one of the durations, and most jobs have one of
@@ -192,6 +193,7 @@ func (g *Jobs) workflows() (all []protocol.WorkflowSpec) {
 	return all
 }
 
+// plan draws the plan of a workflow. With short, it lasts one second.
 func (g *Jobs) plan(short bool) load.Plan {
 	d, rate := time.Second, check.Draw(g.run, g.label+" rate", uint64(24), 13, 40)
 	if !short {

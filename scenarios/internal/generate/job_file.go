@@ -22,7 +22,7 @@ type JobFile struct {
 	Thresholds       []Threshold
 	// AllowsHoles says that any share of the requests may be missing in the time series.
 	AllowsHoles bool
-	MaxDelay    time.Duration // send_lag_p99
+	MaxDelay    time.Duration // the threshold send_lag_p99: how late the generator may send
 	HasSequel   bool          // the short workflow "sequel" runs after "wf"
 	HasTwin     bool          // the short workflow "twin" runs beside "wf", on as many cores
 	HasLogin    bool          // the workflow "login" runs first, and provides a token to the others
@@ -79,8 +79,8 @@ func NewJobFile(run *check.Run, datacenters []string, cores int, duration time.D
 	return f
 }
 
-// Widen draws the rest of the grammar of job files. A test fails if a key or a figure is never drawn. If models is not
-// empty, the model is drawn from that list. Set HasSequel, HasTwin and HasLogin first.
+// Widen draws the remaining keys that a job file can have. A test fails if some key, or some figure of a threshold, is
+// never drawn. If models is not empty, the model is drawn from that list. Set HasSequel, HasTwin and HasLogin first.
 func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 	const ms, s = time.Millisecond, time.Second
 	if len(models) == 0 {
@@ -122,7 +122,8 @@ func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 // shortDuration is how long a sequel or a twin lasts.
 const shortDuration = 4 * time.Second
 
-// Job returns what the command reads from the file, without the library that parses it.
+// Job returns the job and the thresholds that `windtunnel run` would read from the file. It builds them directly,
+// without the parser of job files.
 func (f *JobFile) Job() (protocol.JobSpec, threshold.Set) {
 	spec := f.Settings
 	spec.Name, spec.Datacenters, spec.Workflows = "j", f.Datacenters, f.workflows()
@@ -219,7 +220,7 @@ func (f *JobFile) plan(d time.Duration) load.Plan {
 	return plan
 }
 
-// journey returns the target of a workflow whose steps, if it has any, all send one request.
+// journey returns the load.Target of a workflow. Each of its steps, if it has any, sends the same request.
 func journey(request load.Target, steps []load.Step) load.Target {
 	if len(steps) == 0 {
 		return request

@@ -22,7 +22,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// notDrawn has the keys that no generated job file has, by the reason. TestEveryFieldIsDrawn still covers their fields.
+// notDrawn lists the keys of a job file that the generator never draws, grouped by the reason. TestEveryFieldIsDrawn
+// still covers the fields that these keys set.
 var notDrawn = map[string]string{
 	"they only change the content of a request, or how it travels": "http.method http.headers http.body* http.json " +
 		"http.form http.multipart http.basic http.bearer http.compressed http.resolve http.proxy http.ca data.* seed " +
@@ -31,8 +32,9 @@ var notDrawn = map[string]string{
 		"queue_wait result_wait stuck windows.drift_tolerance windows.maximum_age",
 }
 
-// A key or a figure that is never drawn is never compared with the target's log. The keys that only a real engine
-// understands are drawn by the end-to-end tests of the real command instead.
+// The generated job files must use every key, and every figure that a threshold can name: what is never drawn is never
+// compared with the target's log. The keys that only a real load engine understands are drawn by the end-to-end tests
+// instead, so their plans count, too.
 func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 	plans, err := plan.Read("../../../internal/dev/e2e/deployed/testdata/plans/*.yaml")
 	require.NoError(t, err)
@@ -41,6 +43,7 @@ func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 		var file *JobFile
 		check.Execute(check.Settings{Name: "draw", Chooser: choice.NewSeeded(seed)}, func(r *check.Run) {
 			file = NewJobFile(r, []string{"dc-a", "dc-b"}, 2, 16*time.Second)
+			// "twin", "sequel" and "login" are optional workflows that run beside, after and before the main workflow.
 			file.HasTwin, file.HasSequel, file.HasLogin = seed%2 == 0, seed%3 == 0, seed%5 == 0
 			file.Widen(r, nil, true)
 		})
@@ -107,8 +110,10 @@ func list[T any](items []T, text func(T) string) string {
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
+// only returns text if the condition holds, and otherwise "".
 func only(is bool, text string) string { return map[bool]string{true: text}[is] }
 
+// fileText returns a generated job file as YAML.
 func fileText(f *JobFile) string {
 	spec, _ := f.Job()
 	limits := []any{"send_lag_p99", f.MaxDelay, "unwindowed", only(f.AllowsHoles, "100%"),
@@ -143,6 +148,7 @@ func workflowText(s protocol.WorkflowSpec) string {
 		"provide", only(s.Name == "login", "{token: {header: X-Token}}"))...)
 }
 
+// planKeys returns the keys and values that describe a plan in a job file, as arguments for mapping.
 func planKeys(p load.Plan) []any {
 	stages := list(p.Stages, func(s load.Stage) string {
 		return fmt.Sprintf("'%d..%d%s:%v'", s.From, s.To, only(!p.Closed, "/s"), s.For)

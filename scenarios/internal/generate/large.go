@@ -21,7 +21,8 @@ func WithLargeData(r *check.Run, w protocol.WorkflowSpec) []protocol.WorkflowSpe
 	return all
 }
 
-// WithSomeData returns w with a data file that is just too large to travel with its request.
+// WithSomeData returns w with a data file that is just too large to be sent inside the request that starts the
+// workflow.
 func WithSomeData(w protocol.WorkflowSpec) protocol.WorkflowSpec { return withData(w, 'a', 17<<10) }
 
 func withData(w protocol.WorkflowSpec, content byte, size int) protocol.WorkflowSpec {

@@ -70,7 +70,7 @@ func (p *Policy) Rights(client string) gate.Rights {
 	return rights
 }
 
-// GroupRights is the optional method of a gate.Policy.
+// GroupRights returns the rights of a team. It is the optional method of a gate.Policy.
 func (p *Policy) GroupRights(group string) (rights gate.Rights, known bool) {
 	i := slices.IndexFunc(p.teams[:], func(r gate.Rights) bool { return r.Group == group })
 	return p.teams[max(i, 0)], i >= 0

@@ -18,7 +18,7 @@ import (
 // Forbidden is a host to which a team of a generated policy may not send load.
 const Forbidden = "bank"
 
-// target draws the request of a workflow. The request uses the values that the workflows in after provide.
+// target draws the request of a workflow. after names the workflows that run before it, whose values the request uses.
 func (g *Jobs) target(after []string) load.Target {
 	t := load.Target{
 		Method: "GET", Timeout: time.Second,

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Threshold is a condition of a job file.
+// Threshold is a pass or fail condition in a generated job file.
 type Threshold struct {
 	Figure Figure
 	// These select the part of the job; an empty field selects all. Team is the value of the tag "team".
@@ -27,13 +27,13 @@ type Threshold struct {
 // AbortAfter is how long the load runs after the warm-up before a threshold aborts it.
 const AbortAfter = 2 * time.Second
 
-// Figure is what a threshold limits.
+// Figure is the metric that a threshold limits.
 type Figure struct {
 	Name     string
 	Kind     threshold.Figure
 	Quantile float64
 	unit     string
-	operator string
+	operator string // the usual comparison with the limit
 }
 
 var (
@@ -124,7 +124,7 @@ func (t Threshold) Bound() (operator string, limit float64) {
 	return cmp.Or(t.Operator, t.Figure.operator), t.Limit
 }
 
-// condition returns the threshold as the command reads it, in a job with some workflows.
+// condition returns the threshold as the windtunnel command would parse it, in a job with the given workflows.
 func (t Threshold) condition(workflows []protocol.WorkflowSpec) threshold.Condition {
 	c := threshold.Condition{
 		Name: t.Figure.Name, Figure: t.Figure.Kind, Quantile: t.Figure.Quantile, Iteration: t.Figure.OfIterations(),

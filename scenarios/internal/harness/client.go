@@ -5,7 +5,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 )
 
-// NewClient makes a client on its node and serves it in a task. first is the number of the gate that it calls first.
+// NewClient creates a client on the node of env, and runs it in a task. first is the number of the gate that the client
+// calls first.
 func (c *Cluster) NewClient(env core.Env, name string, first int) (*client.Client, error) {
 	config := client.DefaultConfig()
 	config.Listen, config.Gate = c.Host.Address(name), c.gateAddresses(first)

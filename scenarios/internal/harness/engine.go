@@ -19,7 +19,7 @@ import (
 // request of its own, and a request ends when the engine gets to read its response.
 type serviceEngine struct {
 	service *Service
-	tap     *invariant.Tap
+	tap     *invariant.Tap // records what is really sent, for the invariants
 }
 
 // serviceRun is one run of a serviceEngine.
@@ -31,16 +31,16 @@ type serviceRun struct {
 	steps []load.Step
 	pacer *load.Pacer // nil in a closed plan
 	crowd *load.Crowd // nil in an open plan
-	draws *gen.Source
+	draws *gen.Source // the random values of the iterations, such as pauses
 
 	visits              []*visit
 	users               map[uint32]*itinerary.User // of a closed plan
-	provided, isChanged bool
+	provided, isChanged bool                       // Provided was called; the plan has been changed
 }
 
 // visit is an iteration in progress.
 type visit struct {
-	whole, sample load.Sample
+	whole, sample load.Sample // of the whole iteration, and of its current request
 	user          *itinerary.User
 	step          int
 	due           core.Instant       // of the next request, or of the response to request
@@ -56,7 +56,7 @@ func (e serviceEngine) Run(ctx context.Context, env core.Env, a load.Assignment,
 		serviceEngine: e, Assignment: a, env: env, steps: generate.Steps(&a.Target), draws: a.Source(),
 		users: map[uint32]*itinerary.User{},
 	}
-	r.to, _ = to.(load.RequestRecorder) // the model has checked that
+	r.to, _ = to.(load.RequestRecorder) // package model has checked that it is a RequestRecorder
 	r.Changes = func(next uint64) []load.Change {
 		changes := a.Changes(next)
 		r.isChanged = len(changes) > 0
@@ -107,7 +107,7 @@ func (r *serviceRun) nextArrival(now core.Instant) (at core.Instant, hasMore boo
 	return now.Add(time.Hour), false
 }
 
-// earliest returns when a visit is due, or else at.
+// earliest returns the earliest of at and the times at which the visits are due.
 func (r *serviceRun) earliest(at core.Instant) core.Instant {
 	for _, v := range r.visits {
 		at = min(at, v.due)
@@ -115,7 +115,7 @@ func (r *serviceRun) earliest(at core.Instant) core.Instant {
 	return at
 }
 
-// release begins the iterations that are due, or returns why it must not.
+// release begins the iterations that are due. It returns an error if the worker may not send any more.
 func (r *serviceRun) release(ctx context.Context, now core.Instant) error {
 	if r.crowd != nil {
 		r.crowd.Update(now)

@@ -44,7 +44,8 @@ const (
 	NoSockets TroubleKind = "is out of reach for lack of sockets"
 )
 
-// respond decides the Outcome, the Status and the duration of a request that is sent at a time of its plan.
+// respond decides the Outcome, the Status and the duration of a request. at is when it is sent, counted from the start
+// of its workflow's plan. respond returns the cause of a failure without a response, or "".
 func (s *Service) respond(r *invariant.Request, at, timeout time.Duration) (cause string) {
 	const quickly = 5 * time.Millisecond
 	t := &s.Trouble

@@ -1,8 +1,10 @@
-// Package intercept shows a scenario each blocking call of a role, and each task that a role starts.
+// Package intercept lets a scenario observe each blocking call of a role (a gate, manager, worker or client), and each
+// task that a role starts.
 //
 // [Env] wraps the environment of a simulated node. It asks a [Director] before each call, so that a fault can be aimed
-// at it, and reports how the call has ended. Calls are found by their stacks, so a new call needs no entry in a list.
-// The package injects no fault in the network or the nodes, and sees no call that does not go through core.Env.
+// at the call, and reports how the call has ended. A call is identified by its stack, as a [Site], so a new call needs
+// no entry in a list. The package injects no fault in the network or the nodes, and sees no call that does not go
+// through core.Env.
 package intercept
 
 import (
@@ -25,7 +27,7 @@ const (
 	Timeout      Event = "a timeout"      // the call times out
 )
 
-// State returns the coverage state in which the call at a place has met an event.
+// State returns the name of the coverage state in which an event has happened to the call at a place, a line of source.
 func State(place string, e Event) string { return place + " meets " + string(e) }
 
 // Director decides about the calls of one node. Its methods are called in the node's tasks, and must not block.
@@ -33,11 +35,11 @@ type Director interface {
 	// Aim is called before a blocking call, and may inject a fault. If it returns true, the call stalls: a Send finds
 	// no connection until its context ends, and a new task begins late.
 	Aim(*Site) (stalls bool)
-	// Met is called when a call has met an event.
+	// Met is called when an event has happened to a call.
 	Met(*Site, Event)
-	// Refuses reports whether a queue is full.
+	// Refuses reports whether a queue should refuse an item as if it were full.
 	Refuses(*Site) bool
-	// Duplicates reports whether a message is sent twice.
+	// Duplicates reports whether a message should be sent twice.
 	Duplicates(core.Message) bool
 	// SendsCopy is called just before the second Send of a message.
 	SendsCopy()
@@ -132,7 +134,8 @@ func (s *signal) Wait(ctx context.Context, d time.Duration) error {
 	return s.env.call(callingSite(), func(bool) error { return s.simulatedSignal.Wait(ctx, d) })
 }
 
-// Refuses tells the core.Mailbox of this signal to refuse an item.
+// Refuses is called by the core.Mailbox that uses this signal. It reports whether the mailbox should refuse an item as
+// if it were full.
 func (s *signal) Refuses() bool {
 	site := callingSite()
 	return site != nil && s.env.director.Refuses(site)

@@ -12,7 +12,8 @@ import (
 
 const corePath = "github.com/windtunnel/windtunnel/core/"
 
-// RolePackages returns the patterns of the packages that have the code of the roles, relative to folder core.
+// RolePackages returns the patterns of the packages that have the code of the roles (client, gate, manager and worker),
+// relative to folder core.
 func RolePackages() []string {
 	return []string{"client", "gate", "internal", "manager", "role", "worker"}
 }
@@ -29,13 +30,15 @@ func Place(file string, line int) string {
 	return fmt.Sprintf("%s:%d", file[strings.LastIndex(file, "/core/")+len("/core/"):], line)
 }
 
-// Site is the calls by which a task has left the code of its role, to wait or to start another task.
+// Site describes the calls by which a task has left the code of its role, to wait or to start another task.
 type Site struct {
-	// Places has the innermost call first. A role may get to one call within another, by a callback.
+	// Places has the lines of these calls, the innermost first. There are several if a call has led back into the role,
+	// through a callback.
 	Places []string
 	// Function is the name of the function with the innermost call. Unlike a line number, it survives most edits.
 	Function string
-	// Retrier names the caller of a function that waits, and tries again, if it finds a queue full; it may be empty.
+	// Retrier names the function that has called MustDo or ask, which wait and try again if they find a queue full. It
+	// is empty if the stack has no such call.
 	Retrier string
 
 	isOfDisk bool // the task waits for a simulated disk, whose sleep is not a timeout
@@ -51,7 +54,7 @@ var sites struct {
 	byStack      map[stack]*Site
 }
 
-// callingSite returns the site of the running task, or nil if no role has called.
+// callingSite returns the site of the running task, or nil if its stack has no code of a role.
 func callingSite() *Site {
 	if detector.Built {
 		defer detector.Hide().Restore()

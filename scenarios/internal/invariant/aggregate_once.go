@@ -10,10 +10,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// aggregateOnce checks the aggregates of each workflow. Revision 1 is made once, before the job's end, and later
-// revisions only after it. Each revision has the datacenters of the previous revision, and at least one more. When the
-// gate forgets a job, every complete datacenter must be in an aggregate. A datacenter is complete when its result has
-// arrived and each of its attempts is closed or applied to its end.
+// aggregateOnce checks the aggregates of each workflow: the results that the gate combines from its datacenters.
+// Revision 1 is made once, before the job's end, and later revisions only after that end. Each revision has the
+// datacenters of the previous revision, and at least one more. When the gate forgets a job, every complete datacenter
+// must be in an aggregate. A datacenter is complete when its result has arrived, and the gate has closed each of its
+// attempts or has applied the attempt's final entry.
 type aggregateOnce struct {
 	workflows orderedMap[workflowKey, aggregates]
 	shares    orderedMap[shareKey, datacenterShare]
@@ -22,6 +23,7 @@ type aggregateOnce struct {
 
 type workflowKey struct{ job, workflow string }
 
+// aggregates describes the latest aggregate of a workflow.
 type aggregates struct {
 	revision    uint64
 	datacenters []string
@@ -30,10 +32,10 @@ type aggregates struct {
 // datacenterShare is the state of a datacenter's part of a workflow.
 type datacenterShare struct {
 	key      shareKey
-	result   bool
-	open     map[stats.Stream]bool // attempts neither closed nor applied to their end
-	opened   bool
-	outdated bool // an attempt was lost after the result, so the manager has to send another
+	result   bool                  // the datacenter's result has arrived
+	open     map[stats.Stream]bool // attempts that are not closed, and whose final entry is not applied
+	opened   bool                  // at least one attempt was opened
+	outdated bool                  // an attempt was lost after the result, so the manager has to send another
 }
 
 func newAggregateOnce() check.Invariant { return &aggregateOnce{jobs: map[string]bool{}} }
@@ -121,6 +123,7 @@ func (c *aggregateOnce) aggregate(f fact.Aggregated) error {
 	return nil
 }
 
+// whole reports whether the datacenter is complete; see aggregateOnce.
 func (s *datacenterShare) whole() bool { return s.result && s.opened && len(s.open) == 0 }
 
 // forget checks that no result is missing when the gate forgets a job.

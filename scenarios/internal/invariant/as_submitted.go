@@ -33,14 +33,14 @@ type submittedJob struct {
 	spec   protocol.JobSpec
 }
 
-// statedJob is what the gate and the workers state of a job.
+// statedJob is what the gate and the workers report about a job in their facts.
 type statedJob struct {
 	job        string
 	planned    *fact.Planned
 	queued     *fact.StartQueued
 	shared     *bool     // whether the job shares its targets; nil until it has taken a target
 	running    int       // the number of running workflows
-	load       stopwatch // since the load of the last workflow began, while any is running
+	load       stopwatch // restarts when a first attempt begins its load; zero while no workflow runs
 	extensions uint32
 	took       time.Duration // the longest reading of the stopwatch load, without the gate's delays
 	state      protocol.JobState
@@ -127,6 +127,7 @@ func (c *asSubmitted) End() error {
 	return nil
 }
 
+// checkStated compares what was reported about a job with its submission.
 func (c *asSubmitted) checkStated(s *submittedJob, j *statedJob) error {
 	if p := j.planned; p != nil && s.spec.Deadline > 0 && p.Deadline != s.spec.Deadline {
 		return fmt.Errorf("job %s has a deadline of %v, %s submitted %v", j.job, p.Deadline, s.client, s.spec.Deadline)
@@ -154,7 +155,8 @@ func (c *asSubmitted) checkStated(s *submittedJob, j *statedJob) error {
 }
 
 // checkDeadline checks that a job has ended by its deadline. It skips gates with a ledger, which wait longer after a
-// restart and while they cannot write. After a cancellation or a failure, the gate also waits for the measurements.
+// restart and while they cannot write. After a cancellation or a failure, the gate also waits for the workers' last
+// statistics, so the bound includes that wait.
 func (c *asSubmitted) checkDeadline(spec *protocol.JobSpec, j *statedJob) error {
 	if !c.measured() || c.audit.Shape.Durable() || spec.Deadline == 0 || j.took == 0 {
 		return nil

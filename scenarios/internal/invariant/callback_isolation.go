@@ -9,38 +9,40 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// callbackIsolation checks that a client's subscriptions do not affect each other. No task calls the callbacks of
-// two subscriptions, and no task that calls callbacks receives pushes: otherwise a callback would be among the
-// causes of all that follows. The causes of each delivery are traced back to the push's arrival, and must not
-// include a task of another subscription.
+// callbackIsolation checks that a client's subscriptions do not affect each other. No task calls the callbacks of two
+// subscriptions, and no task that calls callbacks receives pushes: otherwise a slow callback would delay all later
+// deliveries. The causes of each delivery are traced back to the push's arrival, and must not include a task of another
+// subscription.
 //
-// A delivery must follow within an interval + 100 ms of the arrival, or of the return of the subscription's own
-// callback, however long others sleep. Time in which the client was paused or its tasks were delayed does not
-// count. Over TCP, tasks, causes and delays are unknown: there the invariant only checks that what is delivered
-// has arrived.
+// A delivery must follow within the gate's push interval + 100 ms of the arrival, or of the return of the
+// subscription's own callback, however long the callbacks of other subscriptions sleep. Time in which the client was
+// paused or its tasks were delayed does not count. Over TCP, tasks, causes and delays are unknown: there the invariant
+// only checks that what is delivered has arrived.
 type callbackIsolation struct {
 	timing
-	bound         time.Duration
-	cause         func(id uint64) (uint64, string) // nil if causes are unknown
+	bound time.Duration // the longest time that a delivery may take
+	// Returns the cause and the task (lane) of a trace event; nil if causes are unknown.
+	cause         func(id uint64) (uint64, string)
 	subscriptions orderedMap[subscriptionKey, delivery]
 	tasks         map[taskKey]*delivery
 	lanes         map[string]*delivery // by the name that the trace gives to the task of the callbacks
 }
 
 type taskKey struct {
-	life
+	life // the incarnation of the task's node
 	task string
 }
 
 // delivery is the state of one subscription.
 type delivery struct {
 	key     subscriptionKey
-	calling bool
+	calling bool      // a callback is running
 	closed  bool      // waiting pushes are still delivered, but no later pushes
 	free    stopwatch // time since the subscription's last callback returned
 	waiting []arrival // received by the session, not delivered yet
 }
 
+// arrival is a push that a session has received.
 type arrival struct {
 	number uint64
 	id     uint64 // the id of the arrival's event in the trace

@@ -8,14 +8,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// capacity checks that a manager never allocates a worker's cores twice, frees only what it allocated, and frees
-// all of it before it forgets the job; that every queue stays within its bound; and that each level follows from
-// the fill and the hysteresis. A restarted manager begins without allocations. It allocates its predecessor's
-// cores again when it adopts the attempts, perhaps before it knows the number of cores (Of is 0). A worker that
-// has notified its manager that it is leaving gets no new load.
+// capacity checks that a manager never allocates a worker's cores twice, frees only what it allocated, and frees all of
+// it before it forgets the job; that every queue stays within its bound; and that each backpressure level follows, with
+// hysteresis, from how full its resource is (the fill). A restarted manager begins without allocations. It allocates
+// its predecessor's cores again when it takes over the attempts, perhaps before it knows how many cores the worker has
+// (fact.Allocated.Of is then 0). A worker that has notified its manager that it is leaving gets no new load.
 type capacity struct {
 	audit   *Audit
-	drained drained
+	drained drained                      // checks the rule for leaving workers
 	workers orderedMap[workerOf, uint32] // cores in use
 	shards  orderedMap[shardOf, holding]
 	gauges  orderedMap[gaugeOf, backpressure.Level]
@@ -36,7 +36,7 @@ type shardOf struct {
 	shard         uint32
 }
 
-// gaugeOf is one gauge of a manager.
+// gaugeOf is one gauge of a manager. A gauge turns the fill of a resource into a backpressure level.
 type gaugeOf struct {
 	manager life
 	gauge   string
@@ -130,7 +130,7 @@ func (c *capacity) forget(by life, job string) error {
 }
 
 // press checks the change of a gauge's level: it rises at once with the fill, but falls only when the fill is ten
-// points below a threshold.
+// percentage points below a threshold.
 func (c *capacity) press(by life, f fact.Pressure) error {
 	level := c.gauges.get(gaugeOf{by, f.Gauge})
 	if *level != f.From {

@@ -9,22 +9,22 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// drained is the part of the invariant capacity about workers that leave. Once a worker has a response to a heartbeat
-// that it sent after it began to leave, no manager assigns a new attempt to that process, not even an attempt that
-// shares cores. Load that already runs there may get cores that other attempts of its job have freed. A manager also
-// assigns no attempt to a worker that it suspects.
+// drained is the part of the capacity invariant that concerns workers that shut down. Once a worker has a response to a
+// heartbeat that it sent after it began to leave, no manager assigns a new attempt to that process, not even an attempt
+// that shares cores. Load that already runs there may get cores that other attempts of its job have freed. A manager
+// also assigns no attempt to a worker that it suspects to be dead.
 type drained struct {
-	world    *sim.World // nil over TCP, where the process behind a worker's name is unknown
-	workers  orderedMap[life, shutdownNotice]
-	health   orderedMap[workerOf, string]
-	assigned *fact.Assigned // set if the last fact was an Assigned; the allocation of its cores follows
+	world    *sim.World                       // nil over TCP, where the process behind a worker's name is unknown
+	workers  orderedMap[life, shutdownNotice] // by the worker's process
+	health   orderedMap[workerOf, string]     // each manager's view of each worker
+	assigned *fact.Assigned                   // set if the last fact was an Assigned; its Allocated follows
 }
 
 // shutdownNotice records whether a worker that leaves has notified its manager.
 type shutdownNotice struct {
-	requested bool
-	sent      core.Instant // time of the first heartbeat that reports it
-	notified  bool
+	requested bool         // the worker has begun to shut down
+	sent      core.Instant // time of the first heartbeat that reports the shutdown
+	notified  bool         // the manager has responded to that heartbeat, or to a later one
 }
 
 func (d *drained) observe(o check.Observation) error {

@@ -18,9 +18,9 @@ import (
 type clientOrder struct {
 	audit         *Audit
 	jobs          orderedMap[string, pushHistory]
-	windows       map[windowKey]uint64 // revisions
-	sessions      orderedMap[sessionKey, uint64]
-	results       orderedMap[sessionKey, uint64] // revisions
+	windows       map[windowKey]uint64           // the last revision of each window
+	sessions      orderedMap[sessionKey, uint64] // the number of the last push that each session has accepted
+	results       orderedMap[sessionKey, uint64] // the last revision of the job's result
 	subscriptions orderedMap[subscriptionKey, received]
 	fresh         map[sessionKey]bool // sessions that must resume after a given push, and have received nothing yet
 	followed      map[sessionKey]int  // number of times a session was opened
@@ -28,7 +28,7 @@ type clientOrder struct {
 
 type windowKey struct {
 	job string
-	k   int64
+	k   int64 // the number of the window
 }
 
 // pushHistory is what the gate has pushed about a job.
@@ -38,6 +38,7 @@ type pushHistory struct {
 	gaps   map[uint64]bool // numbers in gaps that the gate announced to any client
 }
 
+// sessionKey identifies the session in which one incarnation of a client follows a job.
 type sessionKey struct {
 	life
 	job string

@@ -13,13 +13,14 @@ import (
 // conservation checks that every request that was executed is accounted for, and that nothing else is counted.
 //
 // For each stream, compared with the engine's tap, which records what was really executed: executed = applied + refused
-// + lost. Refused is what the worker of a closed attempt reports, and must be exact. Requests may be lost only if the
-// worker's process died, if the attempt was closed and its worker did not respond, or if the worker dropped entries for
-// an allowed reason. In all other cases executed = applied.
+// + lost. Applied is what the gate has counted. Refused is what the worker reports beyond that after the gate has
+// closed the attempt, and must be exact. Requests may be lost only if the worker's process died, if the attempt was
+// closed and its worker did not respond, or if the worker dropped entries for an allowed reason. In all other cases
+// executed = applied.
 //
-// For each job: every window that is taken is the sum of what was applied to it. The totals of a result are what was
-// applied, and equal the newest revisions of the windows + unwindowed. The refused and unknown requests in a result
-// bound the true numbers, shard by shard. A client's totals add up to the same.
+// For each job: every window that the gate takes for a push is the sum of what was applied to it. The totals of a
+// result are what was applied, and equal the newest revisions of the windows + unwindowed. The refused and unknown
+// requests in a result bound the true numbers, shard by shard. A client's totals add up to the same.
 type conservation struct {
 	audit        *Audit
 	streams      orderedMap[stats.Stream, streamTotals]
@@ -33,7 +34,7 @@ func newConservation(a *Audit) *conservation { return &conservation{audit: a} }
 type streamTotals struct {
 	stream   stats.Stream
 	applied  stats.Counts
-	final    bool
+	final    bool // the stream's last entry was applied
 	broken   bool // an entry was invalid: the gate accepts no more
 	closed   bool
 	ended    *fact.LoadEnded

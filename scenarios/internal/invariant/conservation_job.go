@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// take compares a window that is about to be pushed with what was applied to it.
+// take compares a window that is about to be pushed with the sum of the entries that the gate has applied to it.
 func (c *conservation) take(f fact.WindowTaken) error {
 	w := c.job(f.Job).windows.get(f.Window)
 	if f.Counts != w.applied {
@@ -19,8 +19,8 @@ func (c *conservation) take(f fact.WindowTaken) error {
 	return nil
 }
 
-// result compares the totals of a result, in the step that makes it, with what was applied and with the
-// windows.
+// result compares the totals of a result, in the step that makes it, with the sum of the applied entries and with the
+// sum of the windows.
 func (c *conservation) result(f fact.Ended) error {
 	j := c.job(f.Job)
 	j.results = append(j.results, f)
@@ -67,7 +67,8 @@ func (c *conservation) End() error {
 	return nil
 }
 
-// checkStream checks a stream at the end of the run.
+// checkStream compares, at the end of the run, what the gate has counted of a stream with what its attempt has really
+// executed. s.answered has the counts that the worker has reported after the gate closed the stream.
 func (c *conservation) checkStream(truth Executed) error {
 	s := c.of(truth.Stream)
 	switch {
@@ -85,8 +86,8 @@ func (c *conservation) checkStream(truth Executed) error {
 }
 
 // checkBounds checks the refused and unknown counts in each revision of a result. Refused requests were reported by the
-// worker of an attempt that the gate had already closed. The number of executed requests that the totals lack must be
-// at least refused, and at most refused + unknown + missing.
+// worker of an attempt that the gate had already closed. The totals must lack at least the refused requests. Of the
+// released requests, which have reached the target, they may lack at most refused + unknown + missing.
 func (c *conservation) checkBounds(j *jobTotals) error {
 	var executed, released uint64
 	for _, truth := range c.audit.Truth.ofJob(j.job) {

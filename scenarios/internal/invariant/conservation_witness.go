@@ -44,7 +44,9 @@ func (j *jobTotals) revision(n uint64) (fact.Ended, bool) {
 	return fact.Ended{}, false
 }
 
-// checkShardBounds is like checkBounds, for one shard of a client's result.
+// checkShardBounds checks one shard of a client's result against what its attempts have really done. At least the
+// applied and refused requests must have been executed. The released requests, which have reached the target, must not
+// exceed applied + refused + unknown + missing.
 func (c *conservation) checkShardBounds(job string, l stats.Line) error {
 	var executed, released uint64
 	for _, truth := range c.audit.Truth.where(func(e *Executed) bool {

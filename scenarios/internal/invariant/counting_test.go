@@ -73,15 +73,18 @@ func entry(n uint64, window int64, before, more uint64) fact.Applied {
 	return fact.Applied{Stream: aStream, N: n, Window: window, Delta: ok(more), Cumulative: ok(before + more)}
 }
 
+// last marks an entry as the final entry of its stream.
 func last(f fact.Applied) fact.Applied {
 	f.Final = true
 	return f
 }
 
+// taken returns the fact that the gate has taken a window with n requests for a push.
 func taken(window int64, revision, n uint64) fact.WindowTaken {
 	return fact.WindowTaken{Job: "j1", Window: window, Revision: revision, Counts: ok(n)}
 }
 
+// over returns the fact that the load of aStream has completed with n requests.
 func over(n uint64) fact.LoadEnded {
 	return fact.LoadEnded{Stream: aStream, State: protocol.EndCompleted, Cumulative: ok(n)}
 }
@@ -105,6 +108,7 @@ func requireViolation(t *testing.T, want, objection string) {
 	require.Contains(t, objection, want)
 }
 
+// The Tap records what the load engines have really executed.
 func TestConservationComparesWithTheTap(t *testing.T) {
 	result := func(total, refused, unknown, missing uint64) fact.Ended {
 		return fact.Ended{

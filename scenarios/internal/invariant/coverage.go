@@ -9,17 +9,17 @@ import (
 )
 
 // coverage records the coverage states that follow from noted facts. If a suite never reaches one of them, its
-// scenarios did not test what they are meant to test. It also sets the watermarks, which show how far runs go. It
-// checks nothing.
+// scenarios did not test what they are meant to test. It also records watermarks: the highest values that quantities
+// such as lateness reach in a run. It checks nothing.
 type coverage struct {
 	run      *check.Run
 	audit    *Audit
-	failed   string // the job whose push failed last
-	taken    orderedMap[windowTaker, bool]
-	terminal orderedMap[string, bool]
-	rejected orderedMap[string, bool]  // by job: the level was REJECT since its last periodic push
-	suspects orderedMap[string, bool]  // by worker
-	open     orderedMap[shareKey, int] // streams without a final entry
+	failed   string                        // the job whose push failed last
+	taken    orderedMap[windowTaker, bool] // whether a push or a flush has taken a window of a job
+	terminal orderedMap[string, bool]      // by job: it has ended
+	rejected orderedMap[string, bool]      // by job: the level was REJECT since its last periodic push
+	suspects orderedMap[string, bool]      // by worker: its manager suspects that it has failed
+	open     orderedMap[shareKey, int]     // streams without a final entry
 	life     lifeCycleCoverage
 	gates    gateCoverage
 }
@@ -29,6 +29,7 @@ func newCoverage(a *Audit) *coverage {
 	return &coverage{run: r, audit: a, life: lifeCycleCoverage{run: r}, gates: gateCoverage{run: r}}
 }
 
+// windowTaker names a job, and what has taken its windows to send them to clients: "push" or "flush".
 type windowTaker struct{ job, taker string }
 
 func shareOf(s stats.Stream) shareKey { return shareKey{s.Job, s.Workflow, s.Datacenter} }
@@ -45,7 +46,7 @@ func (v *coverage) End() error {
 
 // Observe implements check.Invariant.
 func (v *coverage) Observe(o check.Observation) error {
-	if v.audit.Settling {
+	if v.audit.Settling { // The scenario has ended.
 		return nil
 	}
 	v.gates.observe(o)
@@ -118,6 +119,7 @@ func (v *coverage) observeOtherNodes(o check.Observation) {
 	}
 }
 
+// when records a coverage state if reached is true.
 func (v *coverage) when(reached bool, name string) {
 	if reached {
 		v.run.Reached(name)

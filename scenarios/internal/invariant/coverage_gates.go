@@ -8,7 +8,7 @@ import (
 // gateCoverage records the coverage states of several gates that lead one after another.
 type gateCoverage struct {
 	run        *check.Run
-	accepted   orderedMap[string, string] // the gate that accepted a key first
+	accepted   orderedMap[string, string] // by a submission's idempotency key, the gate that accepted it first
 	leader     string
 	takingOver bool // the leader has replaced another leader, and has stored nothing yet
 }

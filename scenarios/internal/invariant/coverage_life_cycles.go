@@ -6,15 +6,17 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// lifeCycleCoverage records the coverage states in the life cycles of jobs, workflows and nodes.
+// lifeCycleCoverage records the coverage states in the life cycles of jobs, workflows and nodes. A start is a set of
+// workflows of one job that wait in the gate's queue, and begin together.
 type lifeCycleCoverage struct {
 	run     *check.Run
-	began   orderedMap[string, bool] // jobs of which a start has begun
-	waiting []fact.StartQueued       // the starts that wait in the queue
-	shared  orderedMap[string, uint32]
-	ran     orderedMap[string, bool] // jobs that were RUNNING
+	began   orderedMap[string, bool]   // jobs of which a start has begun
+	waiting []fact.StartQueued         // the starts that wait in the queue
+	shared  orderedMap[string, uint32] // for each target, the number of jobs that use it
+	ran     orderedMap[string, bool]   // jobs that were RUNNING
 }
 
+// when records the named coverage state if reached is true.
 func (v *lifeCycleCoverage) when(reached bool, name string) {
 	if reached {
 		v.run.Reached(name)
@@ -66,7 +68,8 @@ func (v *lifeCycleCoverage) observe(o check.Observation) {
 		v.when(f.Attempts > 0 && f.Ended, "a manager adopted attempts after the end of their job")
 	case fact.Leads:
 		v.when(f.Term == 0, "a manager stood by")
-		v.when(uint32(f.Term) > 1, "a manager took over") // the upper half counts the restarts of a gate with a ledger
+		// The upper 32 bits count the restarts of a gate with a ledger.
+		v.when(uint32(f.Term) > 1, "a manager took over")
 	case fact.Restored:
 		v.when(!f.State.Terminal(), "a restarted gate continued a job")
 		v.when(f.State.Terminal(), "a restarted gate had a result")
@@ -80,6 +83,7 @@ func (v *lifeCycleCoverage) observe(o check.Observation) {
 	}
 }
 
+// queued records why a start waits. fact.StartQueued explains the reasons.
 func (v *lifeCycleCoverage) queued(f fact.StartQueued) {
 	if f.Why == "" {
 		return

@@ -3,8 +3,8 @@ package invariant
 // Definition describes an invariant, for SCENARIOS.md.
 type Definition struct {
 	Name    string
-	sees    view
-	Applies string // "": in every run
+	sees    view   // which of the gates' facts the invariant observes
+	Applies string // the runs to which the invariant applies; "" means every run
 	Rule    string
 }
 
@@ -86,7 +86,8 @@ func Definitions() []Definition {
 	}
 }
 
-// OfTheGate has the checks that are rules of the gate. Their failures have these names as keys.
+// OfTheGate returns further checks, for the gate's rules about admitting and starting jobs. Their names are the keys of
+// their failures.
 func OfTheGate() []Definition {
 	return []Definition{
 		{Name: InTurn, Rule: "Waiting jobs start by priority, by their clients' turns and in the order of acceptance."},
@@ -94,7 +95,8 @@ func OfTheGate() []Definition {
 	}
 }
 
-// viewOf returns which facts an invariant observes. Truth has no Definition, and gets storedFacts.
+// viewOf returns which facts an invariant observes. An observer without a Definition, such as Truth (the record of what
+// has reached the target), gets storedFacts.
 func viewOf(name string, definitions []Definition) view {
 	for _, d := range definitions {
 		if d.Name == name {

@@ -22,12 +22,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// plot causes a violation on purpose, from a task of the gate that leads.
+// plot violates an invariant on purpose, by noting made-up facts from a task of the leading gate.
 type plot struct {
 	*Audit
-	gate  string
-	envs  map[string]core.Env
-	saved uint64
+	gate  string              // the name of the leading gate
+	envs  map[string]core.Env // by node
+	saved uint64              // the number of the last checkpoint that decide has noted
 }
 
 func (p *plot) note(node string, events ...core.Event) {
@@ -45,13 +45,14 @@ func (p *plot) decide(events ...core.Event) {
 	}
 }
 
-// wait lets a minute pass, in so many steps that invariants are scanned meanwhile.
+// wait lets a minute pass, in enough steps for the invariants to run their periodic scans meanwhile.
 func (p *plot) wait() {
 	for range 1200 {
 		_ = p.envs[p.gate].Sleep(p.envs[p.gate].Context(), 50*time.Millisecond)
 	}
 }
 
+// decides returns a violation in which the gate notes and stores the facts, and a minute passes.
 func decides(events ...core.Event) func(*plot) {
 	return func(p *plot) {
 		p.decide(events...)
@@ -59,6 +60,7 @@ func decides(events ...core.Event) func(*plot) {
 	}
 }
 
+// notes returns a violation in which a node notes the facts, and a minute passes.
 func notes(node string, events ...core.Event) func(*plot) {
 	return func(p *plot) {
 		p.note(node, events...)
@@ -66,6 +68,7 @@ func notes(node string, events ...core.Event) func(*plot) {
 	}
 }
 
+// violations has a way to break each invariant, by its name.
 var violations = map[string]func(*plot){
 	Conservation:      decides(entry(1, 7, 0, 11)),
 	Once:              decides(fact.Opened{Stream: aStream}, entry(1, 7, 0, 4), entry(1, 7, 0, 4)),
@@ -126,7 +129,8 @@ var violations = map[string]func(*plot){
 	LoadStops:   exits(&Expected{Stops: []Stop{{Job: "j1", At: time.Second}}}),
 }
 
-// exits has the target get a request after a minute, and the command pass a threshold on a step without requests.
+// exits returns a violation in which the target gets a failed request after a minute. The command of the load test then
+// exits, and claims that a threshold has passed on a step that had no requests.
 func exits(expected *Expected) func(*plot) {
 	return func(p *plot) {
 		p.wait()
@@ -153,10 +157,10 @@ func TestFalseVerdictsDifferByTheirFigureAndExitCode(t *testing.T) {
 	require.NotEqual(t, first, wording("p95", exitcode.Failed, 1))
 }
 
-// Each invariant is held alone, through the views by which a scenario holds it. The reference model needs real
-// clients, so package scenarios plants its violation.
+// Each invariant is checked alone, installed as a scenario installs it, in each shape of cluster to which it applies.
+// The reference model needs real clients, so package scenarios tests its violation.
 func TestEachInvariantFailsInEachShape(t *testing.T) {
-	all := NewAudit(nil).All()[1:] // without the Truth
+	all := NewAudit(nil).All()[1:] // without the first, Truth, which only records the requests that reach the target
 	require.Len(t, Definitions(), len(all))
 	for i, d := range Definitions() {
 		require.Equal(t, all[i].Name(), d.Name)
@@ -176,8 +180,8 @@ func TestEachInvariantFailsInEachShape(t *testing.T) {
 	}
 }
 
-// plant returns the failure of a run that checks one invariant. If there are several gates, the last gate leads after a
-// failover.
+// plant runs violate with only the named invariant checked, and returns the failure, or nil. If there are several
+// gates, the last gate leads after a failover.
 func plant(shape topo.Shape, name string, violate func(*plot)) *explore.Failure {
 	return check.Execute(check.Settings{}, func(r *check.Run) {
 		gates := shape.GateNames()

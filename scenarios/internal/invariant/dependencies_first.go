@@ -21,14 +21,14 @@ type dependenciesFirst struct {
 // progress is the state of a workflow, and what it depends on.
 type progress struct {
 	state    protocol.WorkflowState
-	after    []string
-	provided bool // its values are in the context, so it must complete
+	after    []string // the workflows that it depends on
+	provided bool     // its values are in the context, so it must complete
 }
 
 // contextOf is the context that a job's workflows have provided.
 type contextOf struct {
-	version uint64
-	digests map[uint64]uint64
+	version uint64            // the latest version
+	digests map[uint64]uint64 // the digest of the content, by version
 }
 
 func newDependenciesFirst() check.Invariant { return &dependenciesFirst{} }
@@ -54,7 +54,8 @@ func (c *dependenciesFirst) Observe(o check.Observation) error {
 	return nil
 }
 
-// workflowMoves returns the allowed next states. DISPATCHED returns to PENDING when the workflow loses its turn.
+// workflowMoves returns the allowed next states. DISPATCHED returns to PENDING when the workflow loses its turn to
+// start, and has to wait in the queue again.
 func workflowMoves(from protocol.WorkflowState) []protocol.WorkflowState {
 	switch from {
 	case protocol.WorkflowPending:

@@ -17,13 +17,14 @@ var errIgnored = errors.New("the invariant ignores facts of this type")
 // only a few invariants.
 type dispatcher struct {
 	members  []member
-	ofView   [viewCount]memberSet
+	ofView   [viewCount]memberSet // the members that see each view
 	views    views
 	filters  bool                                // the cluster has a ledger; otherwise all members see allFacts
 	ignoring orderedMap[reflect.Type, memberSet] // the members that are known to ignore a type of facts
 	broken   string                              // the name of the member that has returned an error
 
-	shownIgnoring [viewCount][]*memberSet // for each fact in views.shown
+	// ShownIgnoring has, for each fact in views.shown, the entry of ignoring for that fact's type.
+	shownIgnoring [viewCount][]*memberSet
 }
 
 // member is an invariant of a dispatcher.
@@ -77,7 +78,7 @@ func (d *dispatcher) Observe(o check.Observation) error {
 	return nil
 }
 
-// show sets what the views show of a fact, and returns the members that may be concerned.
+// show computes the facts that each view shows in place of o, and returns the members that do not ignore them.
 func (d *dispatcher) show(o check.Observation) (concerned memberSet) {
 	d.views.shown[allFacts] = append(d.views.shown[allFacts][:0], o)
 	if d.filters {

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// mergeCounter counts its calls, ignores all facts but fact.Merged, and is broken by the merge of one job.
+// mergeCounter is an invariant that counts the calls of Observe. It ignores all facts but fact.Merged, and is broken by
+// the merge of the job brokenBy.
 type mergeCounter struct {
 	brokenBy string
 	calls    int

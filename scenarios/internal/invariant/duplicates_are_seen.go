@@ -9,8 +9,8 @@ import (
 )
 
 // duplicatesAreSeen compares how the gate handles a datacenter's results with a model. An identical result is
-// suppressed and counted as a duplicate; a contradicting result is counted as a conflict. The result that counts is the
-// greatest by (token, result number, digest) of all that arrived, in whatever order.
+// suppressed and counted as a duplicate; a contradicting result is counted as a conflict. Of all results that have
+// arrived, in whatever order, the valid result is the greatest by (fencing token, result number, digest).
 type duplicatesAreSeen struct {
 	shares orderedMap[shareKey, heldResult]
 	jobs   orderedMap[string, resultsOfJob]
@@ -19,6 +19,7 @@ type duplicatesAreSeen struct {
 // shareKey identifies the part of a workflow that runs in one datacenter.
 type shareKey struct{ job, workflow, datacenter string }
 
+// heldResult is the result of a share that the gate must hold, according to the model.
 type heldResult struct {
 	arrived bool
 	result  fact.ResultIn
@@ -93,7 +94,7 @@ func (h *heldResult) verdictOn(f fact.ResultIn) string {
 		return "superseded"
 	case f.Digest != h.result.Digest:
 		return "conflict"
-	case f.Send == h.result.Send:
+	case f.Send == h.result.Send: // The same attempt to send has arrived twice, so the network has duplicated it.
 		return "network"
 	default:
 		return "duplicate"

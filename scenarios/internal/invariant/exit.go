@@ -9,21 +9,21 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 )
 
-// Expected says which guarantees of the command still apply to a run, given its faults and the user's actions. With the
-// zero value, the run must have a verdict and a complete time series.
+// Expected says which guarantees of the load test command still apply to a run, given its faults and the user's
+// actions. With the zero value, the run must have a verdict (whether its thresholds hold) and a complete time series.
 type Expected struct {
 	MayLose       bool          // load or measurements may be lost, and the verdict with them
 	Holes         bool          // requests may be missing in the time series
 	WholeAfter    time.Duration // the series must have the requests that end after this time; 0: no such rule
-	LateChange    bool          // a worker may follow a change late, and so send more or less than the plan has
-	Stalls        bool          // a worker has stood still for so long that it may cost the verdict
-	Pauses        bool          // a worker has stood still, which may explain why a threshold is crossed
+	LateChange    bool          // a worker may apply a change of the plan late, and so send more or less than planned
+	Stalls        bool          // a worker was paused for so long that the verdict may be lost
+	Pauses        bool          // a worker was paused, which may explain why a threshold is crossed
 	Waits         bool          // some load may start late, which may explain a low rate
-	LateStart     time.Duration // the longest time from the opening of a plan to its start; its changes are as late
+	LateStart     time.Duration // how late a plan may start after the gate opens it; its changes are equally late
 	MayMissResult bool          // an outage may keep the result of a cancelled job from the command
 
 	Stops   []Stop
-	Blocked []Period // when orders to stop may not arrive, in the order of their starts
+	Blocked []Period // when requests to stop the load may not arrive, sorted by From
 
 	Ahead map[string]time.Duration // by worker: how far its wall clock is ahead of the gate's, if that is constant
 }

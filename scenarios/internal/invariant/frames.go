@@ -36,19 +36,19 @@ func bodyOf[T any, P interface {
 	return body
 }
 
-// MessageKinds tells kinds of messages apart. It maps the id of each call to its method, to name the call's response.
+// MessageKinds classifies rpc messages. It maps the id of each call to its method, to name the call's response.
 type MessageKinds map[uint64]string
 
 // read decodes a message, and records the method of a request.
 func (k MessageKinds) read(message []byte) (f frame) {
-	_ = wire.Unmarshal(message, &f) // cannot fail, because a role has encoded the message
+	_ = wire.Unmarshal(message, &f) // cannot fail, because a node of the scenario has encoded the message
 	if len(f.method) > 0 {
 		k[f.id] = string(f.method)
 	}
 	return f
 }
 
-// The names of messages other than requests. The method follows ResponseTo.
+// The names of messages other than requests. The name of a response is ResponseTo followed by the method of its call.
 const ResponseTo, Cancellation = "the response to ", "the cancellation of a call"
 
 // Name returns the method of a request, or the name of another message. A reply and a refusal are both responses.

@@ -13,28 +13,30 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// gateTimes checks the relative times that one process of a gate sends against the facts that it has noted.
+// gateTimes checks the relative times in the messages of one gate process, such as the time left until a deadline,
+// against the facts that the gate has recorded.
 //
 // A deadline is checked only against an upper bound, which catches a stale deadline. There is no lower bound, because a
-// gate that was suspended moves the deadline to an earlier time. Jobs that the gate has restored are not checked,
-// because it corrects their times by what managers report.
+// gate that was suspended moves the deadline to an earlier time. Jobs that the gate has restored from its ledger are
+// not checked, because it corrects their times by what managers report.
 type gateTimes struct {
 	node       *sim.Node
 	finerSteps bool          // time may pass between building a message and sending it
 	clock      core.Instant  // the gate's clock at its latest message
 	readAt     time.Duration // the virtual time of that message
 	jobs       orderedMap[string, jobAtGate]
-	calls      orderedMap[uint64, attemptCall]
+	calls      orderedMap[uint64, attemptCall] // by the ID of the RPC
 
 	datacenters map[string]string // by worker, because an adoption does not name its datacenter
 }
 
-// jobAtGate is what follows from the facts of a job. Its deadline counts only while the load of a workflow runs.
+// jobAtGate is what follows from the facts of a job. The countdown to the job's deadline runs only while the load of a
+// workflow runs.
 type jobAtGate struct {
 	accepted  bool          // by this gate, in this term
-	left      time.Duration // the most that was left of the deadline when it last began or ceased to count
-	since     core.Instant  // the latest time at which the deadline began to count
-	running   int           // workflows that are opened and not decided
+	left      time.Duration // the most time that was left when the countdown last started or stopped
+	since     core.Instant  // the latest time at which the countdown can have started
+	running   int           // workflows that have opened an attempt, and have no result yet
 	workflows orderedMap[string, workflowAtGate]
 	plans     orderedMap[stats.Stream, interval] // when the plan of each opened attempt began
 }
@@ -42,19 +44,20 @@ type jobAtGate struct {
 type workflowAtGate struct {
 	state    protocol.WorkflowState // dispatched, running, or completed for any end
 	duration time.Duration          // of its plan; 0 until it is dispatched
-	delayed  time.Duration          // the gate's Delayed when the workflow got its turn
-	queued   bool                   // its next dispatch may be from a time when the deadline stood still
+	delayed  time.Duration          // sim.Node.Delayed of the gate when the workflow got its turn
+	queued   bool                   // its next dispatch may have been built while the countdown was stopped
 }
 
 // attemptCall is a manager's request to close an attempt, or to open its successor.
 type attemptCall struct {
 	stream   stats.Stream
-	opens    bool
+	opens    bool // the request opens a successor
 	received core.Instant
-	answered bool // a scenario may send a copy of the response later
+	answered bool // only the first response is checked: a scenario may send a copy later
 }
 
-// stepOf returns when, by the gate's clock, the step began that has noted a fact.
+// stepOf returns the interval, on the gate's clock, in which the step that has recorded a fact began. It allows for
+// clock drift, and for the delays of the gate's tasks.
 func (g *gateTimes) stepOf(o check.Observation) interval {
 	passed := o.At - g.readAt
 	latest := g.clock.Add(drifted(passed))
@@ -103,6 +106,7 @@ func (j *jobAtGate) open(f fact.Opened, step interval) {
 	}
 }
 
+// decide records that a workflow has its result, and stops the countdown if no other workflow runs.
 func (j *jobAtGate) decide(workflow string, step interval) {
 	w := j.workflows.get(workflow)
 	if w.state == protocol.WorkflowRunning {
@@ -114,7 +118,7 @@ func (j *jobAtGate) decide(workflow string, step interval) {
 	w.state = protocol.WorkflowCompleted
 }
 
-// leftAt returns the most that is left of the deadline.
+// leftAt returns an upper bound of the time until the deadline.
 func (j *jobAtGate) leftAt(now core.Instant) time.Duration {
 	if j.running == 0 {
 		return j.left
@@ -122,7 +126,7 @@ func (j *jobAtGate) leftAt(now core.Instant) time.Duration {
 	return j.left - now.Sub(j.since)
 }
 
-// receive records the first arrival of a request whose response has a time.
+// receive records the first arrival of a request whose response will contain a relative time.
 func (g *gateTimes) receive(f *frame, now core.Instant) {
 	call := attemptCall{received: now}
 	switch string(f.method) {
@@ -160,8 +164,8 @@ func (g *gateTimes) checkRequest(f *frame, now core.Instant) error {
 	return nil
 }
 
-// checkDispatch checks the times in the request that starts a workflow. It allows for the delays of the task that sends
-// the request, after the ledger has stored that it is the workflow's turn.
+// checkDispatch checks the times in the request that starts a workflow. The gate sends that request after the ledger
+// has stored that it is the workflow's turn, so the check allows for all delays of the gate's tasks since that turn.
 func (g *gateTimes) checkDispatch(out protocol.Dispatch, now core.Instant) error {
 	if out.Manager == 0 {
 		return fmt.Errorf("the clock of job %s is read for no known manager, as %+v", out.Job, out.Clock)
@@ -205,6 +209,7 @@ func (g *gateTimes) checkDeadline(job string, left time.Duration, now core.Insta
 	return nil
 }
 
+// checkElapsed checks what a message says about the time since an attempt's plan began.
 func (g *gateTimes) checkElapsed(stream stats.Stream, elapsed time.Duration, now core.Instant) error {
 	j := g.jobs.get(stream.Job)
 	if began := j.plans.find(stream); j.accepted && began != nil {
@@ -213,7 +218,8 @@ func (g *gateTimes) checkElapsed(stream stats.Stream, elapsed time.Duration, now
 	return nil
 }
 
-// checkRemainder checks the time until the end of a closed attempt's plan, which is less if its worker was ahead.
+// checkRemainder checks what a message says about the time until the end of a closed attempt's plan. There is only an
+// upper bound, because less is left if the worker was ahead of its plan.
 func (g *gateTimes) checkRemainder(stream stats.Stream, left time.Duration, now core.Instant) error {
 	j := g.jobs.get(stream.Job)
 	began, duration := j.plans.find(stream), j.workflows.get(stream.Workflow).duration

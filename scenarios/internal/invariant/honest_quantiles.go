@@ -34,7 +34,7 @@ type plannedLoad struct {
 // quantiles records which samples are in each published value of a job.
 type quantiles struct {
 	planned uint64
-	windows orderedMap[int64, []samples]
+	windows orderedMap[int64, []samples]  // by window index
 	taken   orderedMap[revisionOf, int]   // how many elements of windows each revision of a window has
 	results orderedMap[uint64, []samples] // by revision
 }
@@ -47,7 +47,7 @@ type samples struct {
 
 // revisionOf identifies a revision of a window.
 type revisionOf struct {
-	k        int64
+	k        int64 // the window's index
 	revision uint64
 }
 
@@ -96,7 +96,7 @@ func (c *honestQuantiles) end(f fact.LoadEnded) error {
 	planned, n := c.streams.get(f.Stream).planned, f.Cumulative.NotSent
 	plan := c.audit.Model.PlanOf(f.Stream)
 	if plan.Uncounted() || c.audit.Model.MayChange(f.Stream.Job) {
-		planned = f.Cumulative.Planned() // users start as many iterations as the target allows; see also the model
+		planned = f.Cumulative.Planned() // not known in advance; the reference model checks these plans
 		if f.Rest {
 			planned++
 		}
@@ -128,7 +128,8 @@ func (c *honestQuantiles) end(f fact.LoadEnded) error {
 	return nil
 }
 
-// End implements check.Invariant. It compares what clients received with the truth.
+// End implements check.Invariant. It compares what each witness, a client's session that recorded what it received, has
+// got with the true latencies.
 func (c *honestQuantiles) End() error {
 	for _, w := range c.audit.allWitnesses() {
 		totals := w.session.Books()
@@ -168,7 +169,8 @@ func (w *witness) arrivals(planned uint64) error {
 	return nil
 }
 
-// window checks a window that arrived complete. If only its counts arrived, in a gap, it has no quantiles.
+// window checks the quantiles of a window that a client received in full. A window of which it received only the
+// counts, in the summary of missed pushes (a gap), has no quantiles.
 func (c *honestQuantiles) window(w *witness, j *quantiles, known protocol.WindowCounts) error {
 	got := w.window(known.K)
 	if got.Revision != known.Revision {

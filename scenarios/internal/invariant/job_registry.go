@@ -16,7 +16,7 @@ import (
 )
 
 // jobRegistry checks that the responses that clients get about jobs (submissions, cancels, states) are linearizable.
-// The operations under each key are a history, which porcupine checks at the end against the model in
+// The operations under each idempotency key are a history, which porcupine checks at the end against the model in
 // job_registry_model.go. Clients' operations are the calls made through the Audit (register, status, list, cancel). In
 // a World the history also has the gate's own state changes, at the steps in which it notes them, and it is known
 // whether and when operations without a response took effect.
@@ -34,10 +34,10 @@ type keyHistory struct {
 	// A submission whose response is lost is retried. If the gate remembers the key for less time than the retries
 	// take, the retry creates a second job, and the submission is not a single operation. A retry on a slow link may
 	// even arrive after its client has given up.
-	jobs  int   // number of jobs that the key has named
-	open  []int // submissions in progress: the value of jobs when each began
-	twice bool  // a submission may have created two jobs
-	unanswered
+	jobs       int   // number of jobs that the key has named
+	open       []int // submissions in progress: the value of jobs when each began
+	twice      bool  // a submission may have created two jobs
+	unanswered       // finds out whether operations without a response took effect
 }
 
 func newJobRegistry(a *Audit) *jobRegistry {
@@ -183,8 +183,9 @@ func (a *Audit) Register(env core.Env, c *client.Client, spec protocol.JobSpec) 
 	return job, err
 }
 
-// submitted records the response to a submission. After NotFound (the job is no longer kept), the operation stays open
-// if it may have created that job itself, and only its last retry got a response.
+// submitted records the response to a submission. NotFound means that the job is no longer kept. The operation then
+// stays open if an earlier attempt of the same submission may have created that job, and only the last retry got a
+// response.
 func (c *jobRegistry) submitted(key string, op *check.Operation, job string, err error) {
 	made := false
 	c.withKey(key, func(k *keyHistory) { made = k.mayHaveEffect(op) })

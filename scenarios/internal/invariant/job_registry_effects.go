@@ -7,9 +7,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// unanswered has what clients have requested under a key, to find out what happened to requests without a response: the
-// gate notes what it does, but not for which client. A request that the gate only recognized as a repetition has
-// changed nothing.
+// unanswered has the submissions and cancels that clients have sent under one idempotency key. It finds out whether the
+// requests without a response took effect, which the facts do not say directly: the gate notes what it does, but not
+// for which client. A request that the gate only recognized as a repetition has changed nothing.
 type unanswered struct {
 	submits, cancels []*check.Operation
 	ambiguous        bool // one action of the gate could belong to several requests
@@ -44,12 +44,13 @@ func (a *unanswered) takeEffect(operations []*check.Operation) (again bool) {
 	return again
 }
 
-// mayHaveEffect reports whether an operation has taken effect, as far as that is known.
+// mayHaveEffect reports whether an operation has taken effect, or may have because the attribution is ambiguous.
 func (a *unanswered) mayHaveEffect(op *check.Operation) bool { return a.ambiguous || hasEffect(op) }
 
 func hasEffect(op *check.Operation) bool { return op.Effect != (trace.Stamp{}) }
 
-// resolve decides, once a run is over, whether requests whose clients gave up took effect.
+// resolve decides, once a run is over, whether requests whose clients gave up took effect. Afterwards such a request is
+// trace.Open if it did, and trace.Void if it did not.
 func (k *keyHistory) resolve(r *check.Run) {
 	k.history.Resolve()
 	for _, op := range slices.Concat(k.submits, k.cancels) {

@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// The operations of a key's history. submit returns a job's id, getStatus and getListed return its state, and cancel
-// returns a protocol.Cancelling; each of them may return notFound instead. move and forget return nothing.
+// The operations in the history of one idempotency key. submit returns a job's id, getStatus and getListed return its
+// state, and cancel returns a protocol.Cancelling; each of them may return notFound instead. move and forget are the
+// gate's own actions: it changes a job's state, or forgets the job. They return nothing.
 type (
 	submit    struct{}
 	getStatus struct{ job string }
@@ -40,7 +41,7 @@ type registered struct {
 	state     protocol.JobState
 	cancelled bool
 	forgotten bool
-	earlier   string // ids of jobs that the key named before, each with a space behind it
+	earlier   string // ids of jobs that the key named before, each followed by a space
 }
 
 func (r registered) String() string {
@@ -85,7 +86,7 @@ func registryModel() porcupine.Model {
 	}
 }
 
-// is reports whether the key names job. An unknown id is set to job.
+// is reports whether the key names job. If the id of the key's job is unknown, job is taken to be that id.
 func (r *registered) is(job string) bool {
 	if r.job == "?" && !r.was(job) {
 		r.job = job
@@ -105,6 +106,8 @@ func (r *registered) replace(job string) {
 	*r = registered{job: job, state: protocol.JobSubmitted, earlier: earlier}
 }
 
+// submit applies a submission, and reports whether its output is legal. lost says that no response arrived. The methods
+// for the other operations work in the same way.
 func (r *registered) submit(output any, lost bool) bool {
 	job, taken := output.(string)
 	switch {
@@ -164,7 +167,8 @@ func (r *registered) move(in move) bool {
 	return !r.cancelled || !in.to.Terminal() || in.to == protocol.JobCancelled
 }
 
-// seen reports whether a client may get this state, which must be the current state or a later state.
+// seen reports whether a client may get this state, which must be the current state or a later state. It advances the
+// model to that state.
 func (r *registered) seen(state protocol.JobState) bool {
 	if r.state.Terminal() && r.state != state || rank(state) < rank(r.state) {
 		return false

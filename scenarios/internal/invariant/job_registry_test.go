@@ -14,13 +14,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// did is an operation that overlaps no other; output is nil for move and forget.
+// did is a completed operation on the gate's registry of jobs, which overlaps no other operation. Its output is nil for
+// move (a change of a job's state) and forget (the removal of a job).
 type did struct{ input, output any }
 
 // lost is the output of an operation that never returned.
 type lost struct{}
 
-// histories are sequences of such operations; good says whether a sequence must be legal.
+// histories are test cases, each a sequence of operations; good says whether the sequence must be linearizable.
 type histories []struct {
 	name    string
 	history []did
@@ -45,6 +46,7 @@ func (all histories) test(t *testing.T, model porcupine.Model) {
 	}
 }
 
+// In the cases, an "unknown" submission or cancel is one that got no response, and "turned away" means refused.
 func TestRegistryModelAcceptsOnlyLegalHistories(t *testing.T) {
 	submitted := did{submit{}, "j1"}
 	moved := func(to protocol.JobState) did { return did{move{"j1", to}, nil} }
@@ -122,11 +124,11 @@ func TestOverlappingCancelAndEndHaveEitherOrder(t *testing.T) {
 func TestGateFactsResolveCancelsWithoutAResponse(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		cancels int // cancels under way
-		taken   bool
+		cancels int  // cancels under way
+		taken   bool // the gate has accepted one of the cancels
 		state   protocol.JobState
-		good    bool
-		resolve bool
+		good    bool // the history is linearizable
+		resolve bool // the gate's fact identifies the cancel
 	}{
 		{"taken and kept", 1, true, protocol.JobCancelled, true, true},
 		{"taken and forgotten", 1, true, protocol.JobCompleted, false, true},
@@ -181,8 +183,8 @@ func TestASubmissionThatTheGateNeverAcceptedMakesNoJob(t *testing.T) {
 	}
 }
 
-// A retry that arrives after the job was forgotten makes a second job, even if its client has given up; or it learns
-// that the key's job is no longer kept.
+// A retry that arrives after the job was forgotten makes a second job, even if its client has given up. If the gate
+// still knows the idempotency key, it responds instead that the key's job is no longer kept.
 func TestARetryOfASubmissionMayArriveTooLate(t *testing.T) {
 	for _, keyIsKnown := range []bool{false, true} {
 		var registry *jobRegistry

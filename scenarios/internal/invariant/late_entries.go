@@ -19,18 +19,18 @@ type lateEntries struct {
 // lateness is the accounting of a job's late entries.
 type lateness struct {
 	windows  orderedMap[int64, lateWindow]
-	ended    bool
-	late     uint64 // entries
-	onTime   uint64 // entries that no window accepted, and that came before their window's end
-	sketch   stats.Sketch
-	atResult orderedMap[uint64, stats.Sketch]
+	ended    bool                             // the job has ended
+	late     uint64                           // the number of late entries
+	onTime   uint64                           // entries that came before their window's end, but are unwindowed
+	sketch   stats.Sketch                     // how late the late entries were
+	atResult orderedMap[uint64, stats.Sketch] // sketch as it was at each revision of the job's result
 }
 
 // lateWindow is the state of a window.
 type lateWindow struct {
-	k           int64
-	revision    uint64 // when it was last taken
-	unpublished bool   // something was applied to it since then
+	k           int64  // the window's index
+	revision    uint64 // the revision that the gate has last taken, to send it to clients
+	unpublished bool   // an entry was applied to the window since then
 }
 
 func newLateEntries(a *Audit) *lateEntries { return &lateEntries{audit: a} }
@@ -52,7 +52,7 @@ func (c *lateEntries) Observe(o check.Observation) error {
 		w.k, w.revision, w.unpublished = f.Window, f.Revision, false
 	case fact.WindowsEvicted:
 		for _, w := range c.jobs.get(f.Job).windows.order {
-			// Unpublished counts of evicted windows become unwindowed. The invariant conservation checks them.
+			// Unpublished counts of evicted windows become unwindowed. Another invariant, conservation, checks them.
 			w.unpublished = w.unpublished && w.k > f.Through
 		}
 	case fact.State:
@@ -118,7 +118,7 @@ func (c *lateEntries) result(f fact.Ended) error {
 	return nil
 }
 
-// End implements check.Invariant. Clients must have the histogram.
+// End implements check.Invariant. Each client that has a job's result must have the right histogram of lateness in it.
 func (c *lateEntries) End() error {
 	for _, w := range c.audit.allWitnesses() {
 		final := w.session.Books().Final

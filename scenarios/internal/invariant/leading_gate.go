@@ -13,9 +13,9 @@ import (
 // leaders checks that gates lead one after another: once a new gate leads, the writes of an earlier gate must not reach
 // the ledger.
 type leaders struct {
-	node   string // the gate that leads, or has led last
-	token  uint64
-	stored orderedMap[checkpointOf, uint64] // the token of the last leader when a gate began to write a checkpoint
+	node   string                           // the gate that leads, or has led last
+	token  uint64                           // its fencing token
+	stored orderedMap[checkpointOf, uint64] // by checkpoint: the leader's token when its write began
 }
 
 // checkpointOf names a checkpoint of a job by a gate.
@@ -62,7 +62,8 @@ type leadingGate struct {
 	// shown is the identity under which invariants see the leader in this term. Its incarnation is negative, so that it
 	// differs from every real incarnation.
 	shown life
-	// tasks names the tasks that this term may still run, in their order. The task "term" restores the jobs.
+	// tasks names the tasks of this term that may still run, in the order in which they run. The task "term" restores
+	// the jobs, and "upkeep" follows it.
 	tasks []string
 }
 

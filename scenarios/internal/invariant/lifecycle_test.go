@@ -22,6 +22,9 @@ var (
 	completed = became(protocol.JobSubmitted, protocol.JobCompleted)
 )
 
+// Each test in this file gives handwritten histories to an invariant. A case has a name, the events, and a part of the
+// expected error, or "" if the invariant must hold. by and at make a node record facts at a time. The nodes are the
+// gate g1, the client c1, the manager m-a and the worker w-a1.
 func TestAJobMayReachOnlyOneTerminalState(t *testing.T) {
 	ended := func(state protocol.JobState, revision uint64) fact.Ended {
 		return fact.Ended{Job: "j1", State: state, Revision: revision}
@@ -51,7 +54,7 @@ func TestAJobMayReachOnlyOneTerminalState(t *testing.T) {
 	}.test(t, func(*Audit) check.Invariant { return newTerminalIsTerminal() })
 }
 
-func TestAKeyMayNameOnlyOneJob(t *testing.T) {
+func TestAnIdempotencyKeyMayNameOnlyOneJob(t *testing.T) {
 	known := fact.Accepted{Key: "k1", Job: "j1", Known: true}
 	second := fact.Accepted{Key: "k1", Job: "j2"}
 	historyTests{
@@ -75,6 +78,8 @@ func TestAKeyMayNameOnlyOneJob(t *testing.T) {
 }
 
 func TestDuplicateResultsAreComparedWithAModel(t *testing.T) {
+	// result returns the fact that a result has reached the gate. count is the result's number, send is the number of
+	// its transmission, digest stands for its content, and verdict is how the gate has classified it.
 	result := func(count, send, digest uint64, verdict string) fact.ResultIn {
 		return fact.ResultIn{
 			Job: "j1", Workflow: "wf", Datacenter: "dc-a", Token: 1, Incarnation: 1,
@@ -102,6 +107,8 @@ func TestDuplicateResultsAreComparedWithAModel(t *testing.T) {
 	}.test(t, func(*Audit) check.Invariant { return newDuplicatesAreSeen() })
 }
 
+// An aggregate is the gate's sum of a workflow's results. "One" in the names of the cases is a datacenter, except in
+// the first case. A datacenter is whole once its result has arrived and its streams have ended or were closed.
 func TestAggregateOnceRequiresEveryDatacenterInAnAggregate(t *testing.T) {
 	aggregate := func(revision uint64, datacenters ...string) fact.Aggregated {
 		return fact.Aggregated{Job: "j1", Workflow: "wf", Revision: revision, Datacenters: datacenters}
@@ -147,6 +154,8 @@ func TestAggregateOnceRequiresEveryDatacenterInAnAggregate(t *testing.T) {
 
 var planned = fact.Planned{Job: "j1", Deadline: 10 * time.Second, ResultWait: 5 * time.Second}
 
+// The invariant noResidue requires that every node forgets a job some time after its end, and keeps no task for it.
+// "It" in the names of the cases is the job; in the last case it is the request to stop.
 func TestNoResidueLooksAtEveryNode(t *testing.T) {
 	stream := aStream.String()
 	ran := at(1, "w-a1", fact.LoadAccepted{Stream: aStream}, fact.LoadEnded{Stream: aStream})
@@ -202,7 +211,8 @@ func TestNoResidueLooksAtEveryNode(t *testing.T) {
 	})
 }
 
-// Each fault can keep a worker from reporting the end of its load, without being long enough for it to be given up.
+// A fault can keep a worker from reporting the end of its load, and yet be too short for the manager to give the worker
+// up. So the manager may keep the job for longer.
 func TestNoResidueLetsAManagerWaitForWorkersDuringFaults(t *testing.T) {
 	disturbed := func(s *Audit) check.Invariant {
 		s.Disturbed = 30 * time.Second
@@ -238,7 +248,8 @@ func TestLivenessRequiresThatJobsEndAndClientsLearnOfIt(t *testing.T) {
 	}.test(t, newLiveness)
 }
 
-// Managers end a job at its deadline if the gate has not ended it. That is correct only if the gate could not do so.
+// Managers end a job at its deadline if the gate has not ended it. That is correct only if the gate was unable to end
+// the job, as when it is paused.
 func TestManagersMayEndAJobOnlyIfTheGateCannot(t *testing.T) {
 	moments := []action{
 		at(1, topo.Gate, accepted, fact.Planned{Job: "j1", Deadline: 3 * time.Second},

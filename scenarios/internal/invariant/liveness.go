@@ -14,12 +14,12 @@ import (
 )
 
 // liveness checks that everything ends. Once faults stop, and unless its gate is gone, a job is terminal within the sum
-// of its deadline with extensions, the workers' dead and grace timeouts, its result wait, and 10 s. That counts from
-// the last start of its load; a job that has to wait in the queue may do so for its queue wait. Every client that
-// follows it learns of the end soon after; if faults kept the client away for longer than the gate keeps a job, it
-// learns that the job is unknown. A deadline is extended only after progress, if that can be reported in time. Each job
-// ends as its scenario expects, and a node whose shutdown was requested stops in time. All this is about durations, so
-// nothing is checked over TCP.
+// of its deadline with extensions, the workers' dead and grace timeouts, its ResultWait, and 10 s. That counts from the
+// last start of its load; a job that has to wait in the queue also gets its QueueWait. Every client that follows the
+// job learns of the end soon after; if faults kept the client away for longer than the gate keeps a job, the client
+// learns that the job is unknown. A deadline is extended only after progress, if progress can be reported in time. Each
+// job ends as its scenario expects, and a node whose shutdown was requested stops in time. All this is about virtual
+// time, so nothing is checked in runs over real TCP.
 type liveness struct {
 	timing
 	audit   *Audit
@@ -44,28 +44,30 @@ type departure struct {
 // maxShutdownTime is the maximum duration of a shutdown: the default maximum of the roles, and some time to report it.
 const maxShutdownTime = 30*time.Second + 5*time.Second
 
+// running is what liveness knows about a job.
 type running struct {
 	job      string
 	since    time.Duration // when the job was accepted; later, when it last started; finally, when it ended
-	bound    time.Duration
+	bound    time.Duration // the time within which the job must end, counted from the field since
 	wait     time.Duration // how long the job may wait in the queue
 	waited   bool          // the job had to wait in the queue
 	terminal bool
-	result   bool  // there is a result to push
-	progress bool  // something was counted since its deadline was last extended
-	expected bool  // the scenario expects how or when the job ends
-	complete bool  // the scenario expects that the job completes
-	flaw     error // why the job is incomplete; reported if complete is set
-	gate     life
+	result   bool          // there is a result to push
+	progress bool          // something was counted since its deadline was last extended
+	expected bool          // the scenario expects how or when the job ends
+	complete bool          // the scenario expects that the job completes
+	flaw     error         // why the job is incomplete; reported if complete is set
+	gate     life          // the incarnation of the gate that runs the job
 	gone     time.Duration // when the job's gate was first seen to be gone; 0 while the gate is up
-	delayed  time.Duration // the gate's total delay when the job was accepted
+	delayed  time.Duration // for how long the gate had been paused or stalled when the job was accepted
 }
 
+// following is a client's session that follows a job.
 type following struct {
 	key     sessionKey
 	job     *running
 	resumes bool // the session resumes after a push that the job may not have; pushLog checks that case
-	learned bool
+	learned bool // the client has learned of the job's end
 	gone    bool // closed, or notified that the job is unknown
 }
 
@@ -164,7 +166,8 @@ func (c *liveness) Observe(o check.Observation) error {
 	return nil
 }
 
-// end checks how and when a job has ended. In a quiet cluster, scans are too far apart for a short bound.
+// end checks how and when a job has ended. It checks the time here too, because in a quiet cluster the scans are too
+// far apart to enforce a short bound.
 func (c *liveness) end(j *running, state protocol.JobState, at time.Duration) error {
 	if state != protocol.JobCompleted {
 		j.flaw = fmt.Errorf("job %s ended %v, and nothing kept it from completing", j.job, state)
@@ -220,8 +223,8 @@ func (c *liveness) lost(f *following, at time.Duration) error {
 	return nil
 }
 
-// A client gives up its gate after clientPatience without a response. gateGoneWithin also includes the silence before
-// its call, and the call that fails.
+// A client gives up on its gate after clientPatience without a response. gateGoneWithin adds the silence before the
+// client's first call, and the duration of the call that fails.
 const (
 	clientPatience = 45 * time.Second
 	gateGoneWithin = clientPatience + 15*time.Second

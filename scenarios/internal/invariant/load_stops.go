@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// The bounds of "Stopping the load" in the manual.
+// These bounds are promised in docs/operating/outages.md, under "Stopping the load during an outage".
 const (
 	stopsWithin = 10 * time.Second
 	// A pause takes effect a second after it is confirmed. The other 3 s allow for clock errors and for a late start of
@@ -40,7 +40,7 @@ func (c *loadStops) End() error {
 			}
 		}
 		for _, t := range x.file.Thresholds {
-			if !t.Aborts || x.Stalls { // A stall of the generator may explain the figure.
+			if !t.Aborts || x.Stalls { // A stall of the load generator may have caused the crossing.
 				continue
 			}
 			if crossed := seen.crossedAt(t, seen.measured(t), true); crossed > 0 {

@@ -16,7 +16,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-func TestNoLoadOutsideItsTimeAndPlace(t *testing.T) {
+// A worker may send load only for an attempt that the gate has opened and this worker has accepted, while its
+// heartbeats get responses, and until shortly after a stop.
+//
+// In this file, a case has a name, the events, and a part of the expected error, or "" if the invariant must hold. by
+// and at make a node record facts at a time.
+func TestOnlyTheAssignedWorkerSendsLoadWhileItMay(t *testing.T) {
 	sends := func(worker string, at time.Duration) history { return engine(worker, aStream, at, 1, 0) }
 	opened := by("g1", 0, fact.Opened{Stream: aStream})
 	accepted := fact.LoadAccepted{Stream: aStream, Worker: "w1"}
@@ -84,12 +89,14 @@ func TestNextAttemptDoesNotCatchUpInABurst(t *testing.T) {
 			engine("w2", second, next+1500*time.Millisecond, 50, 0),
 		}
 	}
-	historyTests{ // at 10 a second: 20 in two seconds, + burstAllowed
+	historyTests{ // at 10 requests a second, 20 are due in two seconds, and burstAllowed more may be sent
 		{"steady", story(30), ""},
 		{"a burst", story(31), "in its first"},
 	}.test(t, func(s *Audit) check.Invariant { return newNoStrayLoad(s) })
 }
 
+// The invariant capacity checks that no core is allocated twice, that queues stay within their bounds, and that
+// backpressure levels follow from how full a buffer is.
 func TestCoresAreAllocatedOnce(t *testing.T) {
 	give := func(job string, cores uint32) fact.Allocated {
 		return fact.Allocated{Worker: "w1", Job: job, Workflow: "wf", Cores: cores, Of: 4}
@@ -97,6 +104,7 @@ func TestCoresAreAllocatedOnce(t *testing.T) {
 	back := func(job string, cores uint32) fact.Freed {
 		return fact.Freed{Worker: "w1", Job: job, Workflow: "wf", Cores: cores}
 	}
+	// adopted is like give, for load that an earlier manager has started: the worker's total of cores is not known.
 	adopted := func(job string, cores uint32) fact.Allocated {
 		f := give(job, cores)
 		f.Of = 0
@@ -145,11 +153,13 @@ func TestWorkersThatLeaveGetNoNewLoad(t *testing.T) {
 
 func TestArrivalsThatWereNotSentNeedAValidReason(t *testing.T) {
 	accepted := by("w1", 0, fact.LoadAccepted{Stream: aStream, Planned: 10})
+	// end returns the end of an attempt that has sent some arrivals, and has not sent others for a reason.
 	end := func(state protocol.EndState, sent uint64, reason stats.Reason, not uint64) history {
 		f := fact.LoadEnded{Stream: aStream, State: state, Cumulative: ok(sent)}
 		f.Cumulative.NotSent[reason] = not
 		return by("w1", 0, f)
 	}
+	// stops returns the end of an attempt that leaves the rest of its plan to a successor.
 	stops := func(state protocol.EndState, sent, cutOff uint64) history {
 		f := fact.LoadEnded{Stream: aStream, State: state, Cumulative: ok(sent), Rest: true}
 		f.Cumulative.NotSent[stats.CutOff] = cutOff
@@ -161,6 +171,7 @@ func TestArrivalsThatWereNotSentNeedAValidReason(t *testing.T) {
 		{"the generator was saturated", []history{accepted, end(protocol.EndCompleted, 8, stats.NotStarted,
 			2)}, ""},
 		{"the worker was cut off", []history{accepted, rest(8)}, ""},
+		// "It was" in the next two names means that the worker was cut off.
 		{"it was, and accounts for the rest as well", []history{accepted,
 			end(protocol.EndCutOff, 8, stats.CutOff, 2)}, "left nothing"},
 		{"it was, with nothing to leave", []history{accepted, rest(10)}, "10 were planned"},

@@ -20,19 +20,21 @@ import (
 type managerTimes struct {
 	node       *sim.Node
 	finerSteps bool // time may pass between building a request and sending it
-	// Total time suspended; a dispatch that could not be decoded may have granted that much more.
+	// suspended is the total time for which the manager was suspended. A dispatch that this check could not decode may
+	// have granted a deadline that is that much later.
 	suspended  time.Duration
 	jobs       orderedMap[string, jobAtManager]
 	pending    []pendingRequest
 	successors orderedMap[uint64, stats.Stream] // the closed attempt, by the ID of the call that asks for its successor
 }
 
+// jobAtManager is what a manager must know of a job's times, given the messages that it has received.
 type jobAtManager struct {
 	// deadline is no later than any deadline that the manager was given, and no earlier than a deadline that it has
 	// confirmed.
 	deadline  interval
 	plans     orderedMap[planKey, knownPlan]
-	preloaded bool // an adoption could not be decoded, so plans is incomplete
+	preloaded bool // part of an adoption was sent ahead (preloaded) and cannot be decoded, so plans is incomplete
 	told      toldOfJob
 }
 
@@ -50,7 +52,7 @@ type knownPlan struct {
 	known bool
 }
 
-// toldOfJob is what a manager has told others since it last learned of a job.
+// toldOfJob has the times that a manager has sent to other nodes since it last learned of a job.
 type toldOfJob struct {
 	began orderedMap[planKey, core.Instant] // the beginning of an attempt's plan, by the first request to run it
 	clock stats.Time                        // the greatest difference between the job's clock and the manager's
@@ -59,10 +61,10 @@ type toldOfJob struct {
 // pendingRequest is a request with a deadline, or a worker's heartbeat, to which the manager has not responded yet.
 type pendingRequest struct {
 	call    uint64
-	job     string // empty for a heartbeat
-	at      core.Instant
-	left    time.Duration
-	extends bool
+	job     string        // empty for a heartbeat
+	at      core.Instant  // when the request arrived
+	left    time.Duration // the time until the job's deadline, according to the request
+	extends bool          // the request extends that deadline
 }
 
 // observe notices when a manager learns a job's times anew: it leads again, or has forgotten or adopted the job.
@@ -204,8 +206,8 @@ func (m *managerTimes) checkElapsedAtLeast(stream stats.Stream, elapsed time.Dur
 	return interval{j.plans.get(planKey{workflow: stream.Workflow}).earliest, now}.checkElapsed(stream, elapsed, now)
 }
 
-// checkClocks requires that the clock of a job keeps up with the manager's. Only a time that is not measured may be set
-// back.
+// checkClocks requires that the job clocks which a manager reports advance as fast as the manager's own clock. Only a
+// reading that is not marked as measured may go back.
 func (m *managerTimes) checkClocks(times []jobTime, now core.Instant) error {
 	for _, t := range times {
 		if !t.measured {

@@ -17,7 +17,7 @@ type noDoubleBooking struct {
 	workers orderedMap[process, []booking]
 	closed  orderedMap[stats.Stream, bool]
 	ended   orderedMap[string, bool]
-	known   orderedMap[keptKey, bool] // jobs whose load a manager knows
+	known   orderedMap[keptKey, bool] // by manager process and job: the manager has allocated cores for the job
 	leaders orderedMap[termOf, process]
 }
 

@@ -10,13 +10,16 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// noPushUnderReject checks the gate's pushes against the level in force in the step in which it decides: no
-// periodic push starts under REJECT, and none is held under any other level. The level itself must follow what
-// the managers read, soon after they read it. Once the level has fallen, held windows are pushed within two
-// intervals of the level then in force, not counting time in which the gate was paused or its tasks were delayed.
-// Windows that close while no level holds them are pushed within the same bound, whatever happens to other jobs'
-// pushes. Durations and levels are checked in a World only: elsewhere, another thread may change the level between
-// a decision and its note.
+// noPushUnderReject checks the gate's pushes against its backpressure level at the moment of each decision. No periodic
+// push starts under REJECT, and no windows are held back under any other level. The gate's level must soon follow the
+// levels that the managers measure.
+//
+// Once the level has fallen, held windows are pushed within two push intervals of the new level, not counting time in
+// which the gate was paused or its tasks were delayed. Windows that close while no level holds them are pushed within
+// the same bound, whatever happens to other jobs' pushes.
+//
+// Durations and levels are checked only in a World, where measured is true. Elsewhere, another thread may change the
+// level between a decision and the fact that records it.
 type noPushUnderReject struct {
 	timing
 	audit    *Audit
@@ -24,8 +27,8 @@ type noPushUnderReject struct {
 	jobs     orderedMap[string, pushState]
 }
 
-// maxInitialDelay is how late a job's task may already be when the gate lists its closed windows. That delay was added
-// to the node's total before the stopwatch started, so the stopwatch does not deduct it.
+// maxInitialDelay is how late a job's task may already be when the gate lists its closed windows. A stopwatch deducts
+// only the delays that the simulator adds after it has started, so it misses that delay.
 const maxInitialDelay = 200 * time.Millisecond
 
 // pushState is the state of one job's pushes at the gate.
@@ -33,10 +36,10 @@ type pushState struct {
 	job     string
 	gate    life // the gate process that owns the job
 	level   backpressure.Level
-	held    int  // windows that are held
-	falling bool // the level fell, and held windows must be pushed
-	listed  bool // windows have closed since the last push, and must be pushed
-	since   stopwatch
+	held    int       // windows that are held
+	falling bool      // the level fell, and held windows must be pushed
+	listed  bool      // windows have closed since the last push, and must be pushed
+	since   stopwatch // since when the push is due, without injected delays
 }
 
 func newNoPushUnderReject(a *Audit) check.Invariant {
@@ -133,8 +136,8 @@ func (c *noPushUnderReject) overdue(p *pushState, at time.Duration) error {
 	return nil
 }
 
-// Scan implements check.Scanner. It finds pushes that never start. The job's task may be late right now, which is
-// counted only once it runs.
+// Scan implements check.Scanner. It finds pushes that never start. It allows maxInitialDelay more, because the job's
+// task may be delayed right now, and a delay is counted only once the task runs again.
 func (c *noPushUnderReject) Scan() error {
 	if !c.measured() {
 		return nil

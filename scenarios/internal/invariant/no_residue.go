@@ -37,15 +37,17 @@ type keptKey struct {
 	what string
 }
 
+// keeping is the state of something that a node keeps, and must remove in time.
 type keeping struct {
 	key       keptKey
 	due       time.Duration // when the node must have removed the job or attempt, apart from the node's delays
 	since     stopwatch
 	workers   bool // the node is a manager, and may keep the job longer while it waits for workers
-	forgotten bool
-	done      bool
+	forgotten bool // the node has noted that it forgot it
+	done      bool // no further check is needed
 }
 
+// removalTime is how long a node may take to remove something once that is due.
 const removalTime = 5 * time.Second
 
 func newNoResidue(a *Audit) check.Invariant {
@@ -124,8 +126,8 @@ func (c *noResidue) extend(f fact.Extended) {
 	}
 }
 
-// nodeLeft records that a node has shut down in order. It keeps nothing any more, without noting that it forgot
-// anything. A worker must have waited until its attempts were over, unless another process has its name.
+// nodeLeft records that a node has shut down gracefully. It then keeps nothing, although it has not noted that it
+// forgot anything. A worker must have waited until its attempts were over, unless another process has its name.
 func (c *noResidue) nodeLeft(l life) error {
 	for _, k := range c.left {
 		if k.key.life == l && topo.IsWorker(l.node) && !k.done && !k.forgotten && !c.hasTwins {

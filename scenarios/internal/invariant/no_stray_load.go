@@ -10,18 +10,19 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// noStrayLoad checks every request that reaches the target. The gate must have opened its attempt, and its worker must
-// have accepted it. No request is sent more than two heartbeats after the end reached the worker, or once no manager
-// has responded to the worker for dead + grace on the worker's monotonic clock. Two attempts of a shard never send at
+// noStrayLoad checks every request that an engine sends ("releases") to the target of the load test. The gate must have
+// opened the request's attempt, and the worker must have accepted the attempt. No request is sent more than two
+// heartbeats after the order to stop has reached the worker, or once no manager has responded to the worker for the
+// silence limit (Dead + Grace of manager.Config) on the worker's monotonic clock. Two attempts of a shard never send at
 // the same time, nor do two workers for one attempt.
 //
-// A shard's next attempt is opened only after the previous one was closed. It continues where the plan is by then: it
-// runs what is left, and does not send what is overdue in a burst. An attempt whose worker had no response for dead +
-// grace never continues, and a worker that is leaving accepts nothing. No load begins after the end of its job has
-// reached the worker.
+// A shard's next attempt is opened only after the previous attempt was closed. It continues where the plan is by then:
+// it runs what is left, and does not send what is overdue in a burst. An attempt whose worker has exceeded the silence
+// limit never continues, and a worker that is shutting down accepts nothing. No load begins after the end of its job
+// has reached the worker.
 //
-// Every release is checked in the step in which the engine's tap sees it. Without a World, checks that depend on
-// durations are skipped.
+// Every release is checked in the step in which the engine reports it through a Tap. Without a World, checks that
+// depend on durations are skipped.
 type noStrayLoad struct {
 	audit   *Audit
 	streams orderedMap[stats.Stream, loadOf]
@@ -45,22 +46,22 @@ type loadOf struct {
 	closed   bool
 	ran      time.Duration // for how long the plan had at least run when the stream was closed
 	accepted bool
-	planned  uint64 // arrivals that its worker accepted
-	taken    stopwatch
-	by       process
-	gaps     int // len(workerLife.gaps) when the worker accepted the attempt
+	planned  uint64    // arrivals that its worker accepted
+	taken    stopwatch // started when the worker accepted the attempt
+	by       process   // the process that accepted the attempt
+	gaps     int       // len(workerLife.gaps) when the worker accepted the attempt
 	stopped  bool
 	since    time.Duration // when the worker learned that the load must stop
 	first    time.Duration // time of the first release
-	released uint64
+	released uint64        // the number of requests sent so far
 }
 
 // workerLife is what a worker's process knows about its manager and about jobs that have ended.
 type workerLife struct {
-	sent         core.Instant // when the last heartbeat was sent, on the worker's monotonic clock
-	answered     core.Instant // when the last answered heartbeat was sent
-	ended        orderedMap[string, stopOf]
-	gaps         []time.Duration // the gaps of 1 s or more between answered heartbeats
+	sent         core.Instant               // when the last heartbeat was sent, on the worker's monotonic clock
+	answered     core.Instant               // when the last answered heartbeat was sent
+	ended        orderedMap[string, stopOf] // by job
+	gaps         []time.Duration            // the gaps of 1 s or more between answered heartbeats
 	shuttingDown bool
 }
 
@@ -119,9 +120,9 @@ func (c *noStrayLoad) accept(f fact.LoadAccepted, who process, at time.Duration)
 	return c.remainder(f, s, at)
 }
 
-// remainder checks that a later attempt runs no more than its shard's plan had left when the attempt was opened,
-// and no less than it has left now. The bounds allow for clock drift, and for arrivals that are distributed in
-// rounds.
+// remainder checks that a later attempt runs no more than its shard's plan had left when the attempt was opened, and no
+// less than the plan has left now. The bounds allow for clock drift, and for the uneven division of a plan into shards
+// (roundAllowed).
 func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration) error {
 	if f.Stream.Attempt == 1 || c.audit.World == nil {
 		return nil
@@ -144,7 +145,8 @@ func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration
 	return nil
 }
 
-// roundAllowed is by how many arrivals a part of a plan may be ahead of, or behind, its even share.
+// roundAllowed is by how many arrivals a shard may be ahead of, or behind, its even share of the plan, because the
+// arrivals are dealt out to the shards in turn.
 const roundAllowed = 4
 
 // firstOf returns the first attempt of a stream's shard.
@@ -197,6 +199,7 @@ func (c *noStrayLoad) heartbeat(f fact.Heartbeat, who process) error {
 	return nil
 }
 
+// release checks requests that an engine has just sent.
 func (c *noStrayLoad) release(f *released, who process, at time.Duration) error {
 	s := c.streams.get(f.stream)
 	if !s.accepted {

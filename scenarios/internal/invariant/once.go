@@ -8,9 +8,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// once checks that an entry (stream, n) is applied at most once, however often it was resent. It must be the next
-// of its stream, add to the counts before it, and come after the stream was opened, but not after it was closed
-// or its final entry was applied. Each revision of a window is taken only once.
+// once checks that an entry (stream, n) is applied at most once, however often it was resent. The entry must be the
+// next of its stream, and its cumulative counts must be the previous counts plus its delta. It must come after the
+// stream was opened, but not after the stream was closed or its final entry was applied. Each revision of a window is
+// taken for a push only once.
 type once struct {
 	streams orderedMap[stats.Stream, sequence]
 	windows map[windowKey]uint64 // the revision that was taken last

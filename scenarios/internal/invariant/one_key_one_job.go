@@ -13,14 +13,15 @@ import (
 // least for the configured KeyMemory (checked in a World only). No two keys name one job.
 type oneKeyOneJob struct {
 	timing
-	gate      int  // the gate's incarnation; a restarted gate without a ledger remembers no keys
-	onDisk    bool // the gate has a ledger
-	memory    time.Duration
+	gate      int           // the gate's incarnation; a restarted gate without a ledger remembers no keys
+	onDisk    bool          // the gate has a ledger
+	memory    time.Duration // the gate's KeyMemory: for how long it must remember a key
 	keys      orderedMap[string, namedJob]
 	jobs      orderedMap[string, string] // job to its key
 	forgotten map[string]bool            // the jobs that the gate has forgotten
 }
 
+// namedJob is the job that a key names, and when the gate accepted it.
 type namedJob struct {
 	job   string
 	since time.Duration

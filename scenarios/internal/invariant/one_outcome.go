@@ -12,14 +12,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// oneOutcome checks that a cancel and the end of a job have one order, the same for everyone.
+// oneOutcome checks that all nodes agree on whether a job's cancel came before or after its end.
 //
-// Once a cancel is accepted, the job ends CANCELLED, and soon. No cancel is accepted after another end, or
-// refused before one, and no job ends CANCELLED without a cancel, unless its gate is shutting down. A job that
-// must fail when it loses a worker does so, and another worker runs a lost worker's load only if the job allows
-// it. No worker is notified of the end of a job that still runs, and clients are notified of what the gate
-// decided. A worker that nothing disturbs releases no requests later than two heartbeats after the cancel was
-// accepted.
+// Once a cancel is accepted, the job ends CANCELLED, and soon. No cancel is accepted after the job has ended in another
+// way, or refused before the job has ended, and no job ends CANCELLED without a cancel, unless its gate is shutting
+// down. A job that must fail when it loses a worker does so, and another worker runs a lost worker's load only if the
+// job allows it. No worker is notified of the end of a job that still runs, and clients are notified of what the gate
+// decided. A worker that no fault affects starts no requests later than two heartbeats after the cancel was accepted.
 type oneOutcome struct {
 	timing
 	audit        *Audit
@@ -31,14 +30,14 @@ type oneOutcome struct {
 // outcome is what was decided about one job.
 type outcome struct {
 	job       string
-	gate      life
+	gate      life // the incarnation of the gate that has accepted the job
 	state     protocol.JobState
 	cancelled bool
 	extended  bool                     // the deadline was extended; nodes that missed the extension stop early
 	stopped   bool                     // the load was stopped for a cancellation that the gate could not store yet
 	fails     bool                     // the job has lost a worker, and must fail because of that
 	deadline  time.Duration            // from the start of its load, before any extension
-	since     stopwatch                // the gate's time since it last opened an attempt of the job
+	since     stopwatch                // started when the gate last opened a first attempt of the job
 	began     time.Duration            // when the first attempt was opened; 0 before
 	at        time.Duration            // when its cancel was accepted
 	delays    map[string]time.Duration // the total delay of each node when the cancel was accepted
@@ -143,6 +142,7 @@ func (c *oneOutcome) job(id string) *outcome {
 	return j
 }
 
+// move checks a change of a job's state.
 func (c *oneOutcome) move(f fact.State) error {
 	j := c.job(f.Job)
 	j.state = f.To
@@ -194,9 +194,9 @@ func (c *oneOutcome) answered(f fact.CancelAnswered, client string) error {
 	return nil
 }
 
-// release checks load of a job whose cancel was accepted. A worker that is separated from its manager, or whose
-// manager is separated from the gate, stops when it learns of the cancel. Other invariants check that case, until
-// the last fault has been over for long enough to notify every node.
+// release checks the requests that a worker starts for a job whose cancel was accepted. A worker that is separated from
+// its manager, or whose manager is separated from the gate, stops only when it learns of the cancel. Other invariants
+// check that case, until the last fault has been over for long enough to notify every node.
 func (c *oneOutcome) release(f *released, o check.Observation) error {
 	if !c.measured() {
 		return nil

@@ -1,12 +1,12 @@
 package invariant
 
-// orderedMap is a map that keeps its keys in insertion order, so that a deterministic run may iterate over it. It
-// caches the last lookup, because most lookups repeat the previous key.
+// orderedMap is a map that keeps its values, called records, in insertion order, so that a deterministic run may
+// iterate over it. It caches the last lookup, because most lookups repeat the previous key.
 type orderedMap[K comparable, V any] struct {
 	at     map[K]*V
 	order  []*V
-	last   K
-	record *V // the record of the key last; nil before the first lookup
+	last   K  // the key of the latest successful lookup
+	record *V // the record of that key; nil before the first lookup
 }
 
 // get returns the record of a key. It adds a zero record if there is none.

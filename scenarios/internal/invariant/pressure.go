@@ -7,17 +7,18 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// reading is the external pressure (how full a manager is, from 0 to 1) that a scenario lets a manager read, and the
-// level that follows from it. It does not depend on what nodes report, so the levels that gate and managers note are
+// reading is the backpressure level that follows from the load (from 0 for idle to 1 for full) that a scenario makes a
+// manager measure. It does not depend on what nodes report, so the levels that the gate and the managers record are
 // checked against it.
 type reading struct {
 	level   backpressure.Level
-	since   time.Duration
-	manager stopwatch // the manager's time since it began to read this level
-	gate    stopwatch
+	since   time.Duration // when the manager began to read this level
+	manager stopwatch     // the manager's time since it began to read this level
+	gate    stopwatch     // the gate's time since then
 }
 
-// ReadBy returns the fill function for a datacenter's manager. It also records the resulting level in the Audit.
+// ReadBy wraps fill, the function by which a datacenter's manager measures how full it is. The wrapper also records the
+// resulting level in the Audit.
 func (a *Audit) ReadBy(dc int, fill func() float64) func() float64 {
 	if a.World == nil {
 		return fill
@@ -37,9 +38,9 @@ func (a *Audit) ReadBy(dc int, fill func() float64) func() float64 {
 // send a heartbeat every 200 ms.
 const maxLevelDelay = time.Second
 
-// mustHold returns a datacenter of a job whose manager has read REJECT for so long that the gate must know it, or
-// "" if there is none. In a run with faults it returns "", since they may keep the level from the gate, and
-// also once the pressure has ended with the scenario.
+// mustHold returns a datacenter of a job whose manager has read REJECT for so long that the gate must know it, and hold
+// back the job's pushes. It returns "" if there is none. It also returns "" in a run with faults, which may keep the
+// level from reaching the gate, and after the scenario has ended, which ends the pressure.
 func (a *Audit) mustHold(job string, at time.Duration) string {
 	if a.World == nil || a.Settling || a.timing().faultsEnd() > 0 {
 		return ""
@@ -58,7 +59,8 @@ func (a *Audit) mustHold(job string, at time.Duration) string {
 	return ""
 }
 
-// datacenters returns the datacenters of a job that a client follows with Audit.Witness.
+// datacenters returns the datacenters of a job, or nil unless a client has registered its session of the job by
+// Audit.Witness.
 func (a *Audit) datacenters(job string) []string {
 	for _, w := range a.allWitnesses() {
 		if w.session.Job() == job {

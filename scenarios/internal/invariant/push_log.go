@@ -10,11 +10,13 @@ import (
 )
 
 // pushLog checks that what clients read of a job's push log, over any number of connections and sessions, is
-// linearizable with what the gate appends. Each job's log is a history, which porcupine checks at the end against
-// the model in push_log_model.go: the gate appends and forgets, and each session always has an open read of what
-// comes after the last push that it received. This covers what clientOrder does not: a gap only stands for pushes
-// that the log had already dropped, and a session is notified that there is nothing to follow only if that is
-// true.
+// linearizable with what the gate appends. Each job's log is a history, which porcupine checks at the end against the
+// model in push_log_model.go. In that model the gate appends pushes and drops the log, and each session always has an
+// open read of what comes after the last push that it received.
+//
+// This covers two rules that the invariant clientOrder does not. The gate may report a gap, a range of pushes that a
+// client will not get, only if the log had already dropped these pushes. And it may tell a session that there is
+// nothing to follow only if that is true.
 type pushLog struct {
 	audit *Audit
 	jobs  orderedMap[string, logHistory]
@@ -31,7 +33,7 @@ type logHistory struct {
 // sessionsRead is a session's open read; op is nil when the session is over.
 type sessionsRead struct {
 	op     *check.Operation
-	client int
+	client int // the session's client number in the history, from 1; the gate is client 0
 }
 
 func newPushLog(a *Audit) check.Invariant { return &pushLog{audit: a} }
@@ -136,7 +138,8 @@ func (c *pushLog) End() error {
 	return nil
 }
 
-// shortLog is how many pushes a log keeps if the gate takes that rare branch: the minimum that can be configured.
+// shortLog is how many pushes a log keeps if the gate takes the rare branch "gate/short-push-log". It is the minimum
+// that can be configured.
 const shortLog = 16
 
 // kept returns the minimum number of pushes that the gate keeps for clients. With a ledger it is 0: during a long

@@ -8,15 +8,16 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// The operations of a log's history. startLog, appendPush and dropLog are the gate's and return nothing;
-// readAfter returns pushed or nothingThere.
+// The operations in the history of a job's push log, in which a gate keeps its numbered messages to clients. The gate
+// performs startLog, appendPush and dropLog, which return nothing. A client performs readAfter, which returns pushed or
+// nothingThere.
 type (
 	startLog   struct{}
 	appendPush struct{ number uint64 }
 	dropLog    struct{}
 	readAfter  struct{ after uint64 }
 
-	// pushed is a push, or a gap that stands for several.
+	// pushed is one push, or a gap: a message that stands for several pushes which the log has dropped.
 	pushed struct {
 		from, to uint64
 		gap      bool
@@ -40,14 +41,15 @@ func (p pushed) String() string {
 	return fmt.Sprintf("push %d (%x)", p.to, p.digest)
 }
 
-// loggedUpTo is the model's state. The last number identifies a log, since a number never changes its content.
+// loggedUpTo is the model's state. The number of the last push is enough to describe a log, since the content of a push
+// never changes.
 type loggedUpTo struct {
 	last           uint64
 	begun, dropped bool
 }
 
-// logModel is the model of a log that keeps its newest bound pushes. digests has the digests of their contents,
-// by number, from 1.
+// logModel is the model of a log that keeps only its newest pushes, at most bound of them. digests[n-1] is the digest
+// of the content of push n.
 func logModel(bound uint64, digests []uint64) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return loggedUpTo{} },

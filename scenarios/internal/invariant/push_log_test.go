@@ -14,7 +14,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// The log in this test keeps two pushes; their digests are 11, 12, 13 and so on.
+// The model is a gate's log of the pushes of a job. In this test the log keeps the last two pushes, and the digests of
+// the pushes are 11, 12, 13 and so on. A read after push n returns push n+1, a gap (a range of pushes that the log has
+// dropped), or nothingThere if the log or push n does not exist. A did is an operation with its output. The last column
+// says whether the history is legal.
 func TestLogModelAcceptsOnlyLegalHistories(t *testing.T) {
 	starts, drops := did{startLog{}, nil}, did{dropLog{}, nil}
 	pushes := func(number uint64) did { return did{appendPush{number}, nil} }
@@ -44,6 +47,8 @@ func TestLogModelAcceptsOnlyLegalHistories(t *testing.T) {
 	}.test(t, logModel(2, []uint64{11, 12, 13, 14, 15}))
 }
 
+// The gate g1 pushes one more push than its log keeps, and the clients c1 and c2 follow the job. by lists the facts
+// that a node records. The last column is a part of the invariant's error, or empty if the invariant must hold.
 func TestPushLogFollowsSessions(t *testing.T) {
 	var numbers []core.Event // as many as fit, and one more
 	kept := uint64(NewAudit(nil).Gate.ReplayLog)

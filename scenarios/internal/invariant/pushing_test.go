@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// Under the backpressure level REJECT a gate must hold back a job's windows, and after the level has fallen it must
+// push them soon. In the cases, "out" means pushed to the client, and at(s, node, facts...) records facts at second s.
 func TestNoPushUnderRejectJudgesByTheLevelInForce(t *testing.T) {
 	rises := fact.Level{Job: "j1", From: backpressure.None, To: backpressure.Reject}
 	falls := fact.Level{Job: "j1", From: backpressure.Reject, To: backpressure.None}
@@ -21,7 +23,7 @@ func TestNoPushUnderRejectJudgesByTheLevelInForce(t *testing.T) {
 	push := fact.PushStarted{Job: "j1", Number: 3, Windows: 2, Periodic: true}
 	flush := fact.PushStarted{Job: "j1", Number: 3, Windows: 2}
 	few := fact.PushStarted{Job: "j1", Number: 3, Windows: 1, Periodic: true}
-	listed := fact.PushListed{Job: "j1"}
+	listed := fact.PushListed{Job: "j1"} // windows have closed, and are to be pushed
 	evicted := fact.WindowsEvicted{Job: "j1", Count: 1, Through: 7}
 	timedTests{
 		{"held, and out when it falls", []action{
@@ -73,7 +75,10 @@ func TestClientOrderKeepsTwoClientsOfAJobApart(t *testing.T) {
 	}.test(t, newClientOrder)
 }
 
+// The invariant compares the pushes that a client receives, and hands over to its callbacks, with the pushes that the
+// gate has numbered. A gap announces omitted pushes; a hole is an omission that was not announced.
 func TestClientOrderChecksEveryPartyAgainstTheGatesNumbers(t *testing.T) {
+	// said is a push that the gate makes, and came is its arrival at the client.
 	said := func(n, digest uint64) fact.Pushed {
 		return fact.Pushed{Job: "j1", Number: n, Digest: digest, Windows: 1, Status: true, Totals: ok(n)}
 	}
@@ -91,7 +96,7 @@ func TestClientOrderChecksEveryPartyAgainstTheGatesNumbers(t *testing.T) {
 		return by("c1", 0, fact.PushesDropped{Job: "j1", Subscription: "s", From: n, To: n})
 	}
 	gap := by("c1", 0, fact.PushIn{Job: "j1", From: 1, Number: 2, Gap: true}, came(3, 13))
-	fell := said(2, 12)
+	fell := said(2, 12) // a push whose totals have decreased
 	fell.Totals = ok(0)
 	learnt := fact.Learned{Job: "j1", State: protocol.JobCompleted, Revision: 1}
 	historyTests{
@@ -123,6 +128,8 @@ func TestClientOrderChecksEveryPartyAgainstTheGatesNumbers(t *testing.T) {
 	}.test(t, newClientOrder)
 }
 
+// Each subscription's callback must run in its own task, soon after a push arrives, and without waiting for another
+// subscription's callback. in(task, action) runs an action in the named task.
 func TestCallbackIsolationFollowsTasksCausesAndTime(t *testing.T) {
 	const one, two = "subscription/j1/one", "subscription/j1/two"
 	follows := at(1, "c1", fact.Followed{Job: "j1"},

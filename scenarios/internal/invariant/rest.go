@@ -16,7 +16,7 @@ type rest struct {
 	kept    orderedMap[keptKey, remnant]
 }
 
-// remnant is a job, an attempt or a session on a node.
+// remnant is what a node still keeps: a job, an attempt, or a client's session for a job.
 type remnant struct {
 	keptKey
 	stage stage
@@ -47,7 +47,7 @@ func (r *rest) observe(o check.Observation) {
 		r.changed = o.At
 	case fact.Planned:
 		r.jobs = append(r.jobs, f.Job)
-		set(f.Job, ended) // for a gate, Truth.Ended says whether the job has really ended
+		set(f.Job, ended) // a gate's copy always counts as ended; AtRest checks the job's real end separately
 	case fact.Restored:
 		set(f.Job, ended)
 	case fact.Assigned:
@@ -69,9 +69,9 @@ func (r *rest) observe(o check.Observation) {
 }
 
 // AtRest reports whether nothing is left to do about any job: all have ended, no packet is in transit or waits at a
-// paused node, and the ledger and the running nodes have removed the jobs and their tasks. If the cluster keeps jobs
-// for longer than Retention, they only have to be unchanged for that time: a gate may still owe a revision of a job
-// that has ended. AtRest needs a World.
+// paused node, and the ledger and the running nodes have removed the jobs and their tasks. If the gate is configured to
+// keep jobs for longer than the constant Retention, they only have to be unchanged for that time, in which a gate may
+// still revise the result of a job that has ended. AtRest needs a World.
 func (a *Audit) AtRest() bool {
 	keeps, net := a.Gate.Retention > Retention, a.World.NetworkStats()
 	if keeps && a.World.Now() < a.rest.changed+Retention || net.Sent+net.Duplicated != net.Delivered+net.Drops() ||

@@ -12,18 +12,20 @@ import (
 
 // restoredAsStored checks that a process which takes over begins with the state that its predecessor had stored.
 //
-// A gate restores a job in the state of the checkpoint that it names, which is no older than the last one that the
-// ledger has confirmed. It restores who leads a datacenter: the only manager of a datacenter keeps its term while a
-// restored job runs there. A manager adopts a shard with the worker and the cores that an earlier manager gave it.
+// A gate restores a job in the state of the checkpoint that it names, which must not precede the last checkpoint that
+// the ledger has confirmed. The gate also restores who leads a datacenter: the only manager of a datacenter keeps its
+// term while a restored job runs there. A manager adopts a shard with the worker and the cores that an earlier manager
+// gave it.
 //
-// The reference model compares the content of every checkpoint, the stored datacenters, and all that workers have
-// buffered. pushLog and clientOrder check that a client's session continues exactly where an earlier one has stopped.
+// Other checks cover the rest. The reference model compares the content of every checkpoint, the stored datacenters,
+// and all that workers have buffered. The invariants pushLog and clientOrder check that a client's session continues
+// exactly where an earlier session has stopped.
 type restoredAsStored struct {
 	audit  *Audit
 	states orderedMap[jobAt, protocol.JobState]
 	jobs   orderedMap[string, storedJob]
-	leads  orderedMap[life, fact.Leads]
-	shards orderedMap[shardOf, []fact.Allocated] // The keys leave the manager unset.
+	leads  orderedMap[life, fact.Leads]          // the latest term of each manager process
+	shards orderedMap[shardOf, []fact.Allocated] // the allocations of each shard; the keys leave manager unset
 }
 
 // jobAt is a job at one process of a gate.
@@ -40,9 +42,11 @@ type checkpoint struct {
 
 // storedJob is what gates have stored of a job.
 type storedJob struct {
-	id         string
-	written    []checkpoint
-	saved      checkpoint // the last checkpoint that the ledger has confirmed
+	id string
+	// written has all checkpoints that gates have begun to write.
+	written []checkpoint
+	saved   checkpoint // the last checkpoint that the ledger has confirmed
+	// pending has the latest checkpoint that each process of a gate has begun to write.
 	pending    orderedMap[life, checkpoint]
 	managers   []life // all managers that have had a part of the job since its first checkpoint
 	isRestored bool

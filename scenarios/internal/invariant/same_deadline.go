@@ -14,11 +14,12 @@ import (
 )
 
 // sameDeadline checks that the deadline of a job, and the beginning of a plan, mean the same moment to each role.
-// Messages carry them relative to the time of sending, so a sender must allow for the time for which it has kept them.
-// gateTimes and managerTimes have the rules. The reference model checks the times that clients get.
+// Messages carry these moments relative to the time of sending, so a sender must subtract the time that has passed
+// since it learned them. gateTimes and managerTimes have the rules for each life (process) of a gate and a manager. The
+// reference model checks the times that clients get.
 //
 // CloseStream.MayRun and GateHello.Earlier are not checked, because a stale value only makes the receiver more
-// cautious. Nothing is checked over TCP.
+// cautious. Nothing is checked when a scenario runs over real TCP, without a World.
 type sameDeadline struct {
 	audit    *Audit
 	gates    orderedMap[life, gateTimes]

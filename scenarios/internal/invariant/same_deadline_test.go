@@ -16,7 +16,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-func TestSameDeadlineBoundsEachTime(t *testing.T) {
+// The invariant sameDeadline compares the durations in messages, such as the time left until a job's deadline, with the
+// true times.
+func TestSameDeadlineChecksEachDurationInAMessage(t *testing.T) {
 	const second = time.Second
 	closed := stats.Stream{Job: "j1", Workflow: "wf", Attempt: 1}
 	next := stats.Stream{Job: "j1", Workflow: "wf", Attempt: 2}
@@ -32,7 +34,7 @@ func TestSameDeadlineBoundsEachTime(t *testing.T) {
 	for _, c := range []struct {
 		node, method string
 		body         wire.Message
-		broken       string
+		broken       string // a part of the expected error; empty: none
 	}{
 		{topo.Gate, protocol.MethodExtend, &protocol.Extend{Job: "j1", Left: 25 * second}, ""},
 		{topo.Gate, protocol.MethodExtend, &protocol.Extend{Job: "j1", Left: 26 * second}, "26s until its deadline"},

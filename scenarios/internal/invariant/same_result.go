@@ -42,7 +42,8 @@ func (c *sameResult) Observe(o check.Observation) error {
 	return nil
 }
 
-// wasPreempted reports whether a cancellation has come before an attempt's load. The gate then closes it as lost.
+// wasPreempted reports whether the job was cancelled before an attempt had sent any request. The gate then closes the
+// attempt as lost.
 func (c *sameResult) wasPreempted(s stats.Stream) bool {
 	return c.audit.wasCancelled(s.Job) && c.audit.Truth.Stream(s).Released == 0
 }
@@ -60,7 +61,8 @@ func (c *sameResult) End() error {
 	return nil
 }
 
-// checkResult compares what a client has received with the plan, and with what the target has received.
+// checkResult compares what a client (the witness) has received with the plan, and with the requests that have reached
+// the target (released).
 func (c *sameResult) checkResult(w *witness) error {
 	var planned, sent, windowed uint64
 	books := w.session.Books()

@@ -17,15 +17,17 @@ type savedFacts struct {
 	jobs     orderedMap[string, unsavedFacts]
 }
 
-// unsavedFacts are the facts about a job that its ledger may lack, by the checkpoint that has them.
+// unsavedFacts are the facts about a job that the ledger may not have stored yet. A checkpoint is one write of the
+// job's state to the ledger, and covers the facts before it.
 type unsavedFacts struct {
 	saved    string // the job's id, from its first checkpoint until it is forgotten
 	facts    []check.Observation
 	released int            // number of facts that were passed on, and are no longer in facts
-	through  map[uint64]int // number of facts that a checkpoint has, including the released ones
+	through  map[uint64]int // by checkpoint number: how many facts it covers, including the released facts
 }
 
-// show appends to shown the facts that are to be seen after o: none, o itself, or the facts of a checkpoint.
+// show takes the next fact, o, and appends to shown the facts that the invariants may see now: none, o itself, or the
+// facts that a checkpoint has made durable.
 func (c *savedFacts) show(shown []check.Observation, o check.Observation) []check.Observation {
 	if _, denied := o.Event.(fact.NotFinished); denied || o.Node == topo.Gate && o.Incarnation != c.gate {
 		shown = c.forgetRemoved(shown, o)

@@ -2,8 +2,8 @@ package invariant
 
 import "time"
 
-// settleRetries is how many calls in a row may have to be repeated after a fault: a node finds its peer, and the news
-// passes from the gate to a manager, to a worker and back.
+// settleRetries is how many calls in a row may have to be repeated after a fault: one by which a node reconnects to its
+// peer, and three that pass a message from the gate to a manager, to a worker and back.
 const settleRetries = 4
 
 // SettleTime returns how long the cluster may take to recover fully after its last fault. Each retry costs the timeout

@@ -11,14 +11,16 @@ import (
 )
 
 // statesEnd checks that no node stays in a transient state once the reason for it is gone, also with several gates.
-// states_end_roles.go lists the states of each role, with their bounds. Time counts from the end of the last fault,
-// and without the delays of nodes. All this is about durations, so nothing is checked over TCP.
+// states_end_roles.go lists the states of each role, with their bounds. Time counts from the end of the last fault, and
+// excludes the time for which nodes were delayed. The check is about durations, so it is off when a scenario runs over
+// real TCP.
 type statesEnd struct {
 	timing
 	audit   *Audit
-	open    []*transient
-	leavers orderedMap[life, bool]
-	// Observe leaves this error to the next scan, so that the report does not blame an unrelated fact.
+	open    []*transient           // the states that have not ended yet
+	leavers orderedMap[life, bool] // the processes that have begun to shut down
+	// overdue is an error that Observe has found. The next Scan returns it, so that the report does not blame an
+	// unrelated fact.
 	overdue error
 	next    time.Duration // No scan is due before this time.
 }
@@ -28,16 +30,16 @@ type stateKind string
 
 // transient is a state of one process that must end.
 type transient struct {
-	of      life
+	of      life // the process: one incarnation of a node
 	kind    stateKind
-	subject string // a job, an attempt, a worker or the like
-	within  time.Duration
+	subject string        // a job, an attempt, a worker or the like
+	within  time.Duration // how long the state may last without a reason
 	// justified reports whether the state still has a reason. It is nil if there can be none.
 	justified func() bool
 	// outlives reports that the state survives its process, so that another process has to end it.
 	outlives bool
 
-	since stopwatch // zero until a scan has seen the state without a reason
+	since stopwatch // when a scan first saw the state without a reason; zero until then
 }
 
 func newStatesEnd(a *Audit) check.Invariant { return &statesEnd{timing: a.timing(), audit: a} }
@@ -80,7 +82,8 @@ func (c *statesEnd) end(of life, subject string, kinds ...stateKind) {
 // Scan implements check.Scanner.
 func (c *statesEnd) Scan() error { return cmp.Or(c.overdue, c.findOverdue()) }
 
-// findOverdue returns an error about a state that should have ended. In an idle cluster, scans are seconds apart.
+// findOverdue returns an error about a state that should have ended. Observe calls it too, because in an idle cluster
+// scans are seconds apart.
 func (c *statesEnd) findOverdue() error {
 	if len(c.open) == 0 || c.now() < c.next {
 		return nil
@@ -112,7 +115,7 @@ func (c *statesEnd) End() error { return nil }
 // serves reports whether a process runs, and does not shut down.
 func (c *statesEnd) serves(l life) bool { return c.isRunning(l) && c.leavers.find(l) == nil }
 
-// anyServes reports whether one of some nodes has a process that serves.
+// anyServes reports whether any of the named nodes has a process that runs and is not shutting down.
 func (c *statesEnd) anyServes(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		node := c.audit.World.Node(name)

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// The states that must end, and that no rule of a single role covers.
+// These are transient states of nodes, which the invariant statesEnd requires to end in time, and which no rule of a
+// single role covers. A state's time limit runs only while it has no reason to last (transient.justified).
 const (
 	unsaved      stateKind = "a checkpoint of job %s is being written"
 	unrestored   stateKind = "job %s is in the ledger, and no gate has it"
@@ -45,7 +46,7 @@ func (c *statesEnd) observeGate(by life, event core.Event) {
 	}
 }
 
-// expectRestore requires that another process of a gate continues a stored job when this one has gone.
+// expectRestore requires that another process of a gate continues a stored job when the process by has gone.
 func (c *statesEnd) expectRestore(by life, job string) {
 	c.begin(transient{
 		of: by, kind: unrestored, subject: job, outlives: true, within: c.settle(),

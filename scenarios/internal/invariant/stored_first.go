@@ -25,7 +25,7 @@ type storedFirst struct {
 type decision struct {
 	what   string
 	stream stats.Stream
-	number uint64
+	number uint64 // the number of a push or an entry; 0 for other decisions
 }
 
 // unsavedDecisions are the decisions of one job at one process of a gate.
@@ -36,6 +36,7 @@ type unsavedDecisions struct {
 	commits int // number of the job's confirmed commits when that write began
 }
 
+// ofJob returns a decision about a job as a whole.
 func ofJob(what, job string, number uint64) decision {
 	return decision{what, stats.Stream{Job: job}, number}
 }
@@ -74,6 +75,7 @@ func (c *storedFirst) Observe(o check.Observation) error {
 	return nil
 }
 
+// observeGate records the decisions and the checkpoints of a gate. by is the gate's process, from boot to crash.
 func (c *storedFirst) observeGate(by life, o check.Observation) {
 	switch f := o.Event.(type) {
 	case fact.Planned:
@@ -104,8 +106,8 @@ func (c *storedFirst) observeGate(by life, o check.Observation) {
 	}
 }
 
-// lacksCommit reports whether a checkpoint with a new push or entry has not reached the ledger. Other decisions may
-// change no record.
+// lacksCommit reports whether the checkpoint that is being written has a new push or entry, but the ledger has seen no
+// commit of the job since the write began. Other decisions may change no record, and so need no commit.
 func (c *storedFirst) lacksCommit(u *unsavedDecisions) bool {
 	return slices.ContainsFunc(u.all[:u.writing], func(d decision) bool { return d.number > 0 }) &&
 		c.audit.Model.Checkpoints(u.job) == u.commits
@@ -118,6 +120,7 @@ func (c *storedFirst) decide(by life, d decision) {
 	}
 }
 
+// save marks the decisions in the checkpoint that was being written as stored.
 func (c *storedFirst) save(u *unsavedDecisions) {
 	for _, d := range u.all[:u.writing] {
 		c.stored[d] = true
@@ -125,6 +128,7 @@ func (c *storedFirst) save(u *unsavedDecisions) {
 	u.all, u.writing = u.all[u.writing:], 0
 }
 
+// learn returns an error if a node learns of a decision that is still only in the memory of a gate.
 func (c *storedFirst) learn(node string, d decision) error {
 	if isStored, isKnown := c.stored[d]; isStored || !isKnown {
 		return nil

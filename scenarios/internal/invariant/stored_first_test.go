@@ -12,6 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// The invariant storedFirst fails if a node learns of a decision of the gate before the ledger has it. In these tests,
+// fact.Stored is the beginning of a checkpoint's write, fact.Saved says that it is durable, and a life is one
+// incarnation of a node.
 func TestAMarkNeedsItsEntryOrTheEndOfItsJobStored(t *testing.T) {
 	stream := stats.Stream{Job: "j1", Workflow: "a"}
 	applies, ends := fact.Applied{Stream: stream, N: 1}, fact.State{Job: "j1", To: protocol.JobCompleted}

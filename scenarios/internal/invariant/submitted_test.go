@@ -9,12 +9,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// Each case is a history of facts, and a part of the error that the invariant must return, or "" if it must hold.
 func TestJobsAreWhatTheirClientsSubmitted(t *testing.T) {
 	spec := protocol.JobSpec{
 		Priority: 3, Datacenters: []string{"dc-a"}, Deadline: 20 * time.Second, ResultWait: 5 * time.Second,
 		Extensions: 1, Extension: 4 * time.Second,
 	}
-	first := history{func(s *Audit, _ func(check.Observation)) {
+	first := history{func(s *Audit, _ func(check.Observation)) { // the submission of the job
 		s.Shape.Certificates = true
 		s.submissions = append(s.submissions, submittedJob{"j1", "c1", spec})
 	}}

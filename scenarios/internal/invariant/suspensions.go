@@ -2,14 +2,14 @@ package invariant
 
 import "time"
 
-// suspension is a time in which the monotonic clock of a node has stood still. The node learns of it only from its
-// peers, so until then it is behind by that time.
+// suspension is an interval in which the monotonic clock of a node has stood still. The node learns of it only from its
+// peers, so until then its clock is behind by the length of the interval.
 type suspension struct {
 	node        string
 	from, lasts time.Duration
 }
 
-// Suspend suspends a node for d, and lets the invariants allow for its clock.
+// Suspend suspends a node for d, and records that, so that the invariants tolerate the lag of its clock.
 func (a *Audit) Suspend(node string, d time.Duration) {
 	a.suspensions = append(a.suspensions, suspension{node, a.World.Now(), d})
 	a.Model.Suspended(node)

@@ -11,16 +11,18 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Tap observes the engine of one worker process. It records in Truth what the engine really sent, and passes each
-// release of requests to the invariants in the step in which it happens.
+// Tap observes the load engine of one worker process. It records what the engine really sent in Audit.Truth, against
+// which the system's reports are checked. Whenever the engine releases requests, that is, starts to send them, the tap
+// tells the invariants in the same simulator step.
 type Tap struct {
 	audit   *Audit
 	worker  string
-	process int
+	process int           // the incarnation of the worker's node
 	silence time.Duration // the time without a manager after which the worker must have stopped its load
 }
 
-// released is what a tap passes to invariants. It is not one of the system's facts: no node notes it.
+// released is the event that a tap passes to invariants when an engine starts n requests. Unlike the system's facts, it
+// is not recorded by any node.
 type released struct {
 	stream  stats.Stream
 	n       int
@@ -55,7 +57,7 @@ func (t *Tap) Released(s stats.Stream, n int, now core.Instant) {
 	t.audit.Run.Observe(o)
 }
 
-// Sent adds a request to the target's log, and returns it.
+// Sent adds a request to the log of what has reached the simulated target, and returns the request.
 func (t *Tap) Sent(r *Request) *Request {
 	r.Worker, r.Received = t.worker, t.audit.World.Now()
 	t.change(r.Stream, func(e *Executed) {
@@ -105,7 +107,7 @@ func (t *Tap) Executed(s stats.Stream, sample load.Sample) {
 	})
 }
 
-// count adds a sample to the causes.
+// count adds a sample to e.Causes, which counts requests by outcome, status and cause.
 func (e *Executed) count(s stats.Sample) {
 	for i := range e.Causes {
 		c := &e.Causes[i]

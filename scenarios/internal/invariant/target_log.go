@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 )
 
-// This file computes the figures of a job from the target's log, as docs/reference/job-file.md defines them. It knows
-// nothing of outages.
+// This file computes the figures of a job, such as its error rate, from the log of the target, which is the simulated
+// service under load. It follows the definitions in docs/reference/job-file.md, and knows nothing of outages.
 
 // Request is a request that the target has received, whether or not its worker has lived to see the response.
 type Request struct {
@@ -48,7 +48,7 @@ type targetLog struct {
 // logOf returns what the target has seen of a job.
 func (a *Audit) logOf(job string, file *generate.JobFile) *targetLog {
 	l := &targetLog{file: file, attempts: a.Truth.ofJob(job), warmUps: map[string]time.Duration{}}
-	for _, w := range a.allWitnesses() {
+	for _, w := range a.allWitnesses() { // a witness observes a client's session
 		if w.session.Job() == job {
 			l.workflows, l.isCompleted = w.changedWorkflows(), w.session.Books().Status.State == protocol.JobCompleted
 		}
@@ -101,7 +101,7 @@ func (l *targetLog) warmUp(w *protocol.WorkflowSpec) time.Duration {
 	return l.file.WarmUp
 }
 
-// measured returns the requests that a threshold is about.
+// measured returns the requests that a threshold is about, without the warm-up.
 func (l *targetLog) measured(t generate.Threshold) (all []*Request) {
 	for i := range l.workflows {
 		w := &l.workflows[i]
@@ -121,7 +121,7 @@ func (l *targetLog) measured(t generate.Threshold) (all []*Request) {
 	return all
 }
 
-// covered returns the workflows that have requests of a threshold.
+// covered returns the workflows that have requests that a threshold is about.
 func (l *targetLog) covered(t generate.Threshold) []protocol.WorkflowSpec {
 	return slices.DeleteFunc(slices.Clone(l.workflows), func(w protocol.WorkflowSpec) bool {
 		return !slices.ContainsFunc(generate.Steps(&w.Target), func(s load.Step) bool { return t.Covers(&w, s) })
@@ -160,7 +160,8 @@ func (l *targetLog) ofResponses(t generate.Threshold, requests []*Request) bound
 		if r.Status == 0 && r.Takes+r.Unread < time.Second && r.Outcome != stats.Interrupted {
 			continue // A failure without a response has no response time if the worker sees it quickly.
 		}
-		// A delay beyond send_lag_p99 and a stall beyond a window must decide no threshold.
+		// The worker's own delays may raise a response time only up to a bound: send_lag_p99 (MaxDelay) before the
+		// request, and about a window after the response.
 		own := r.Takes
 		seen := r.Takes + min(r.Late, l.file.MaxDelay) + min(r.Unread, l.file.Window+100*time.Millisecond)
 		if r.Late <= l.file.MaxDelay && t.Step == "" && t.Team == "" { // The time of a step counts from its send.
@@ -214,8 +215,9 @@ func timeOf(figure generate.Figure, times []float64) (mean float64) {
 	return mean
 }
 
-// span returns for how many seconds the load of a threshold was due after the warm-up. That is its plan, unless the
-// job is cut short or its users have a number of iterations. With tail, it may include the time of the last iterations.
+// span returns for how many seconds the load of a threshold was due after the warm-up. That is the length of its plan,
+// unless the job is cut short or its users have a number of iterations. With tail, it may include the time that the
+// last iterations need to finish.
 func (l *targetLog) span(t generate.Threshold, tail bool) (longest bounds) {
 	const onTime = time.Second  // A worker that starts this much after the others is not late.
 	ends := map[string]bounds{} // by workflow, including the workflows that it waits for
@@ -244,7 +246,8 @@ func (l *targetLog) span(t generate.Threshold, tail bool) (longest bounds) {
 		}
 		ends[w.Name], longest = end, bounds{max(longest.low, end.low), max(longest.high, end.high)}
 	}
-	if len(covered) == 1 && covered[0].Name == "twin" { // Beside the twin, "wf" has load from the start.
+	// The workflow "twin" may begin without load, which does not count if it is the only one.
+	if len(covered) == 1 && covered[0].Name == "twin" {
 		idle := max(l.file.TwinWaits-l.warmUp(&covered[0]), 0).Seconds()
 		return bounds{max(longest.low-idle, 0), longest.high - idle}
 	}
@@ -260,9 +263,9 @@ func (l *targetLog) depth(w *protocol.WorkflowSpec) int {
 	return 1 + l.depth(&l.workflows[i])
 }
 
-// sentShare returns which share of the load of a threshold was sent after the warm-up: of the arrivals, or of the time
-// of users who have no number of iterations. With byTime, it takes the time of all users. With bySteps, an arrival
-// counts once for each of its steps, and the time of users counts as it is.
+// sentShare returns the fraction of a threshold's planned load that was sent after the warm-up. Load is counted in
+// arrivals, or in user-seconds for users who have no number of iterations. With byTime, it is counted in user-seconds
+// for all users. With bySteps, an arrival counts once for each of its steps that the threshold is about.
 func (l *targetLog) sentShare(t generate.Threshold, byTime, bySteps bool) bounds {
 	var planned float64
 	var sent bounds
@@ -332,7 +335,7 @@ func (l *targetLog) loadOf(w *protocol.WorkflowSpec, part load.Plan, dc string) 
 	return planned, ran
 }
 
-// userSeconds returns the time of the users of a plan, or of a part of it, between two of its times.
+// userSeconds returns the sum of the times for which the users of a plan run between two of the plan's times.
 func userSeconds(plan load.Plan, from, until time.Duration) (sum float64) {
 	var begins time.Duration
 	for _, s := range plan.Stages { // The stages of a JobFile have no ramps.

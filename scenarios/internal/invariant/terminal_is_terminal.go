@@ -48,7 +48,7 @@ func (c *terminalIsTerminal) Observe(o check.Observation) error {
 				o.Node, f.Job, f.State, f.Revision, j.state, j.revision)
 		}
 	default:
-		return errIgnored
+		return errIgnored // tells the caller that this type of fact is of no interest here
 	}
 	return nil
 }

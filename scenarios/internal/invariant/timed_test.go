@@ -83,11 +83,11 @@ func checkTimed(t *testing.T, make func(*Audit) check.Invariant, moments ...acti
 	return outcome.Failure.Message
 }
 
-// timedTests are like historyTests, but run in a World.
+// timedTests are test cases for an invariant, which run in a World.
 type timedTests []struct {
 	name    string
 	moments []action
-	broken  string
+	broken  string // text that the invariant's error must contain; empty if the invariant must hold
 }
 
 func (all timedTests) test(t *testing.T, make func(*Audit) check.Invariant) {

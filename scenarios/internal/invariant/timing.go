@@ -6,8 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// timing is what an invariant about durations needs to know about its World. Over TCP it is empty, and durations
-// are not checked.
+// timing is what an invariant about durations needs to know about its World. It is empty if the scenario runs over real
+// TCP, and durations are then not checked.
 type timing struct {
 	// delayed returns the total time for which a node was paused and its tasks were delayed so far; nil over TCP. A
 	// time limit for a node is extended by the amount by which this total grows while the limit runs.
@@ -15,7 +15,7 @@ type timing struct {
 	now       func() time.Duration
 	isRunning func(life) bool
 	faultsEnd func() time.Duration // when the last fault of the run ends
-	settle    func() time.Duration // see Audit.SettleTime
+	settle    func() time.Duration // the time that the cluster may take to recover; see Audit.SettleTime
 }
 
 // timing returns the Audit's timing.
@@ -65,7 +65,7 @@ func (p timing) start(node string, at time.Duration) stopwatch {
 	return stopwatch{at, p.delayed(node)}
 }
 
-// taken returns how long the node has taken at time at.
+// taken returns the time from the start of the stopwatch until at, without the node's delays in between.
 func (p timing) taken(w stopwatch, node string, at time.Duration) time.Duration {
 	return at - w.at - (p.delayed(node) - w.delayed)
 }

@@ -15,7 +15,7 @@ import (
 // gets only a part of the planned load, for a longer time.
 type together struct {
 	timing
-	after  orderedMap[workflowKey, []string]
+	after  orderedMap[workflowKey, []string] // the names of each workflow's dependencies, sorted
 	opened orderedMap[groupKey, opening]
 }
 
@@ -23,7 +23,7 @@ type together struct {
 // gate's incarnation, because a gate that restarts before it has stored their start starts them again.
 type groupKey struct {
 	gate       life
-	job, after string
+	job, after string // after has the names of the dependencies, joined by newlines
 }
 
 // opening is the first attempt that a gate has opened for the workflows of one groupKey.
@@ -32,8 +32,8 @@ type opening struct {
 	since    stopwatch
 }
 
-// maxApart is the time between the openings that a gate may need besides its delays. Workflows that wait for each
-// other's cores start much further apart.
+// maxApart is the longest time that a gate may take between opening two workflows of a group, not counting injected
+// delays. Workflows that wait for each other's cores start much further apart.
 const maxApart = 100 * time.Millisecond
 
 func newTogether(a *Audit) check.Invariant { return &together{timing: a.timing()} }

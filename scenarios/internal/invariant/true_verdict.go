@@ -19,8 +19,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// trueVerdict compares each threshold of a run, and its exit code, with the target's log. They must agree under any
-// faults. A run may end without a verdict only if a fault can have lost measurements, or the user has stopped it.
+// trueVerdict compares each threshold of a load test, and the command's exit code, with the log of the requests that
+// the simulated target has received. They must agree under any faults. A load test may end without a verdict only if a
+// fault can have lost measurements, or the user has stopped it.
+//
+// The checks are methods of exit, which holds the command's result and what the run's faults excuse; see exit.go.
 type trueVerdict struct{ audit *Audit }
 
 // Name implements check.Invariant.
@@ -29,7 +32,8 @@ func (c *trueVerdict) Name() string { return TrueVerdict }
 // Observe implements check.Invariant.
 func (c *trueVerdict) Observe(check.Observation) error { return errIgnored }
 
-// checkFrame records how much of the warm-up the workers are told to leave out. checkWarmUps checks that.
+// checkFrame records how much of the warm-up the workers are told to leave out of their measurements. checkWarmUps
+// checks that duration.
 func (c *trueVerdict) checkFrame(e sim.Exchange, f *frame) error {
 	if !e.Received && string(f.method) == protocol.MethodOpen {
 		if open := bodyOf[protocol.Open](f); open.Measure != nil {
@@ -136,12 +140,13 @@ func (x *exit) checkDefault(seen *targetLog) error {
 	return nil
 }
 
-// checkLine requires that the range of a threshold has the true value, and that its verdict is true of that value.
+// checkLine requires that the range which the result reports for a threshold contains the value measured at the target,
+// and that the reported verdict is correct for that value.
 func (x *exit) checkLine(seen *targetLog, t generate.Threshold, requests []*Request, line *results.Threshold) error {
 	truth := seen.figure(t, requests)
 	mayHold, mayCross := truth.judge(t)
 	mayHold = mayHold && !seen.timesOutAtLimit(t, requests)
-	// Load that a late change has displaced counts as lost, although the target has had it.
+	// If a worker applies a change of the plan late, some requests count as lost although the target has received them.
 	unknown := float64(len(seen.requests)) - float64(x.document.Requests) + float64(x.document.NotSent["cut_off"])
 	for _, r := range seen.requests {
 		if r.IsInterrupted {
@@ -153,7 +158,7 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, requests []*Requ
 	switch r := line.Range; {
 	case r != nil && truth != unmeasured && (r.Low > truth.high*(1+1e-9) || r.Top() < truth.low*(1-1e-9)):
 		return fmt.Errorf("%q has the range %.4g to %.4g, and the target has had %v", t, r.Low, r.Top(), truth)
-	case x.isAbortedBy(line): // Its verdict is that of the time of the abort.
+	case x.isAbortedBy(line): // The verdict refers to the time of the abort.
 		mayLack := x.MayLose && (line.Undecided || x.file.Settings.AcceptLost)
 		if !mayLack && !seen.explainsAbort(t, requests, line.Undecided) {
 			return fmt.Errorf("%q has aborted it with %s, and was never crossed at the target", t, line.Seen)
@@ -169,8 +174,8 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, requests []*Requ
 	return nil
 }
 
-// checkCode requires that the exit code follows from the lines of the thresholds and from the target's log. A pass
-// needs the planned load in the job, and in each part that a threshold names.
+// checkCode requires that the exit code follows from the lines of the thresholds and from the target's log. Exit code 0
+// requires that the planned load was sent, both in the whole job and in each part that a threshold names.
 func (x *exit) checkCode(seen *targetLog) error {
 	var whole generate.Threshold
 	isOK := func(r *Request) bool { return r.Outcome == stats.OK && !r.IsInterrupted }
@@ -192,7 +197,7 @@ func (x *exit) checkCode(seen *targetLog) error {
 		isEarly := x.LateChange && x.file.WarmUp > 0 && !x.file.Model.IsClosed() && d.Requests == d.Planned
 		least := 0.999 - x.file.Limit("worker_lost") - min(x.file.Limit("no_resources"), float64(counts.NoResources))
 		for _, t := range append(slices.Clip(x.file.Thresholds), whole) {
-			// Users who were there all the time may have had no time for all their iterations.
+			// Virtual users that ran for their whole planned time may still not have finished all their iterations.
 			sent := max(seen.sentShare(t, false, false).high, seen.sentShare(t, x.file.Model.IsClosed(), false).high)
 			if sent < least && !x.file.Settings.AcceptLost && notStarted == 0 && !isEarly {
 				return fmt.Errorf("the target has had %.0f%% of the load of %q", 100*sent, t)
@@ -266,8 +271,9 @@ func (l *targetLog) explainsAbort(t generate.Threshold, requests []*Request, und
 	})
 }
 
-// crossedAt returns when an aborting threshold was first possibly crossed at the target, or since when it has certainly
-// stayed crossed; 0: never. The command checks it every second, so it may or may not see a crossing of a moment.
+// crossedAt returns when an aborting threshold was first possibly crossed at the target. With certainly, it returns
+// since when the threshold has certainly stayed crossed. 0 means never. The command checks thresholds only every
+// second, so it may or may not see a brief crossing.
 func (l *targetLog) crossedAt(t generate.Threshold, all []*Request, certainly bool) (since time.Duration) {
 	step := 500 * time.Millisecond
 	from := l.first + l.file.WarmUp + generate.AbortAfter
@@ -289,7 +295,7 @@ func (l *targetLog) crossedAt(t generate.Threshold, all []*Request, certainly bo
 	return since
 }
 
-// checkDecided requires a verdict, unless something in the script justifies its absence.
+// checkDecided requires a verdict, unless the run's faults or the user's actions justify its absence.
 func (x *exit) checkDecided(seen *targetLog) error {
 	isStopped := slices.ContainsFunc(x.Stops, func(s Stop) bool { return s.Job == x.job && !s.IsPause })
 	isExplained := func(line results.Threshold) bool { // One delayed task can leave a minimum undecided.
@@ -309,7 +315,8 @@ func (x *exit) checkDecided(seen *targetLog) error {
 	return nil
 }
 
-// checkSeries requires that only outages cost windows, and that the series recovers after them.
+// checkSeries requires that windows are missing from the time series only because of outages, and that the series
+// recovers after an outage.
 func (x *exit) checkSeries(seen *targetLog) error {
 	if x.WholeAfter > 0 && x.document.Series != nil && x.totals != nil {
 		// The series begins later than the load if an outage has cost its first windows.
@@ -357,17 +364,18 @@ func (x *exit) checkThroughput(seen *targetLog) error {
 	}
 	span := all.span(generate.Threshold{}, true)
 	least, most := responses.low/max(span.high, (x.at-seen.first).Seconds()), responses.high/max(span.low, 1e-9)
-	// A worker that stands still reports its latest responses in a later window.
+	// A paused worker reports its latest responses in a later window.
 	if found := x.document.Throughput; span.low > 2 && (found < least && !x.Pauses || found > most) {
 		return fmt.Errorf("its throughput is %.3g/s, and the target has had %.3g to %.3g/s", found, least, most)
 	}
 	return nil
 }
 
-// checkClocks requires that a whole result names the workers whose clocks differ from the gate's, and no others.
+// checkClocks requires that a result without missing windows names the workers whose clocks differ from the gate's, and
+// no other workers.
 func (x *exit) checkClocks(seen *targetLog) error {
 	tolerance := 500 * time.Millisecond
-	if len(x.Blocked) > 0 { // A clock is read by a heartbeat, whose round trip may then take as long as a call.
+	if len(x.Blocked) > 0 { // Heartbeats measure the offset, and in an outage they may take as long as an RPC.
 		tolerance = 3 * time.Second
 	}
 	for _, e := range seen.attempts {

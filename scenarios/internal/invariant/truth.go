@@ -10,28 +10,29 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Truth is what reached the target, as the engines' taps saw it: by stream, and by the worker process that sent
-// it. What the system reports is checked against it, never against other reports of the system.
+// Truth records the requests that have really reached the target of the load, by stream and by the worker process that
+// sent them. It gets them from taps, which are hooks in the workers' load engines. What the system reports is checked
+// against it, never against other reports of the system.
 type Truth struct {
 	mu       detector.Mutex
 	streams  orderedMap[stats.Stream, Executed]
-	terminal map[string]bool
+	terminal map[string]bool // the jobs that have ended
 }
 
 // Executed is what one attempt really did.
 type Executed struct {
 	Stream    stats.Stream
 	Worker    string
-	Counts    stats.Counts    // of the requests that ended or were not started
+	Counts    stats.Counts    // the outcomes of the requests that ended or were not started
 	Released  uint64          // requests that reached the target, ended or not
-	Causes    stats.Causes    // of the requests that ended
+	Causes    stats.Causes    // the causes of the outcomes of the requests that ended
 	Latencies []time.Duration // from the planned start, in the order in which the requests ended
 
 	// The fields below are set only in a run of a job file.
 	Requests    []*Request    // in the order in which the target has received them
 	Iterations  []*Request    // only iterations that have several steps
 	Plan        load.Plan     // the attempt's part of its workflow's plan
-	From, Until time.Duration // the times of Plan in which the engine has run
+	From, Until time.Duration // the interval of Plan in which the engine has run
 }
 
 func newTruth() *Truth { return &Truth{terminal: map[string]bool{}} }

@@ -2,22 +2,23 @@ package invariant
 
 import "github.com/windtunnel/windtunnel/sim/check"
 
-// view is which facts of the gates an invariant sees, in a cluster with a ledger.
+// view selects which of the gates' facts an invariant sees, in a cluster with a ledger.
 type view uint8
 
 const (
 	storedFacts view = iota // the facts of the leading gate, once the ledger has stored them
 	leaderFacts             // the facts of the leading gate, as soon as it notes them
-	allFacts
+	allFacts                // all facts, unfiltered
 	viewCount
 )
 
 // views filters each fact of a cluster with a ledger once, for all invariants.
 type views struct {
 	leading *leadingGate // nil for a gate without peers
-	ledger  savedFacts
+	ledger  savedFacts   // holds facts back until the ledger has stored them
 
-	shown [viewCount][]check.Observation // what each view shows instead of the last fact
+	// For each view, the facts that it shows in place of the latest fact: none, one or several.
+	shown [viewCount][]check.Observation
 }
 
 func newViews(a *Audit) views {

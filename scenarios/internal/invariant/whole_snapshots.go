@@ -13,13 +13,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// wholeSnapshots checks that a reader of job statistics sees the state after a whole number of merges. A job's
-// merges and reads are a history, which porcupine checks at the end. It has the reads that the gate notes, and
-// the reads of a client's task (Audit.ReadStatus), which overlap with merges.
+// wholeSnapshots checks that a reader of job statistics never sees a half-finished merge, in which the gate adds
+// applied entries to the totals. A job's merges and reads are a history, which porcupine checks at the end. The history
+// has the reads that the gate records as facts, and the reads of a client's task (Audit.ReadStatus), which overlap with
+// merges.
 //
-// In a World a fact is noted in the same step as what it reports. On real nodes other tasks run in between: there
-// a merge lasts from its first entry to its note, and the gate's own reads are ignored, since they may have
-// happened long before they are noted.
+// In a World a fact is recorded in the same step as what it reports. On real nodes other tasks run in between. There a
+// merge lasts from its first entry until its fact is recorded, and the gate's own reads are ignored, since they may
+// have happened long before they are recorded.
 type wholeSnapshots struct {
 	audit *Audit
 	jobs  orderedMap[string, snapshots]
@@ -27,7 +28,7 @@ type wholeSnapshots struct {
 
 // snapshots is what was merged into one job's statistics, and read from them.
 type snapshots struct {
-	applied stats.Counts     // in all entries so far
+	applied stats.Counts     // the sum of all entries so far
 	merged  stats.Counts     // as of the last merge
 	merging *check.Operation // on real nodes: set while there are unmerged entries
 	history *check.History

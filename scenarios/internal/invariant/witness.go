@@ -12,9 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/detector"
 )
 
-// witness is a client's session whose totals are compared with the truth at the end of the run. Once a client has
-// a result, its totals must add up at any moment, so a client that was cut off or crashed is as good a witness as
-// one that received everything.
+// witness is a client's session whose totals are compared, at the end of the run, with what the workers really sent.
+// Once a client has a result, its totals must add up at any moment, so a client that was cut off or crashed is as good
+// a witness as a client that received everything.
 type witness struct {
 	session *client.Session
 	spec    protocol.JobSpec

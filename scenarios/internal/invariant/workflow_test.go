@@ -10,12 +10,16 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// Each case in this file has a name, a history of facts, and a text that the invariant's error must contain. An empty
+// text means that the invariant must hold. by and at make a node, such as the gate g1 or the client c1, note facts.
+//
+// In this test, the gate and its clients must agree on whether a job was cancelled or had ended before.
 func TestCancelAndEndHaveOneOutcome(t *testing.T) {
 	running := became(protocol.JobSubmitted, protocol.JobRunning)
 	ended := func(state protocol.JobState) fact.State { return became(protocol.JobRunning, state) }
-	took := fact.CancelTaken{Job: "j1", Accepted: true}
-	again := fact.CancelTaken{Job: "j1", Accepted: true, Again: true}
-	late := fact.CancelTaken{Job: "j1"}
+	took := fact.CancelTaken{Job: "j1", Accepted: true}               // the gate accepts a cancel
+	again := fact.CancelTaken{Job: "j1", Accepted: true, Again: true} // the gate accepts a repeated cancel
+	late := fact.CancelTaken{Job: "j1"}                               // the gate refuses a cancel as too late
 	notified := func(accepted bool, state protocol.JobState) history {
 		return by("c1", 0, fact.CancelAnswered{Job: "j1", Accepted: accepted, State: state})
 	}
@@ -118,7 +122,7 @@ func TestNodesStopInTimeAfterAShutdownRequest(t *testing.T) {
 	}.test(t, newLiveness)
 }
 
-func TestExtendedDeadlineIsWaitedFor(t *testing.T) {
+func TestAJobMayRunUntilItsExtendedDeadline(t *testing.T) {
 	stream := stats.Stream{Job: "j1", Datacenter: "dc-a", Workflow: "wf", Attempt: 1}
 	counted := fact.Applied{Stream: stream, N: 1, Delta: ok(1), Cumulative: ok(1)}
 	runs := at(1, "g1", accepted, planned, counted)

@@ -15,7 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// rightsOf returns what a client may do now. The policy is the scenario's own: an input of the gate and of the model.
+// rightsOf returns what a client may do now. The scenario gives the same policy to the gate and to the model. A client
+// belongs to a team (Rights.Group). A call is marked as moved if its client has changed teams since the call began; the
+// rights that applied are then uncertain, so this file does not judge it.
 func (m *Model) rightsOf(client string) gate.Rights {
 	switch {
 	case !m.shape.Certificates:
@@ -28,7 +30,8 @@ func (m *Model) rightsOf(client string) gate.Rights {
 	}
 }
 
-// mayUse reports whether a caller may do something with a job that needs a level of sharing.
+// mayUse reports whether the client of a call may do something with a job. needed is the least gate.Config.SharedJobs
+// at which clients may do that with the jobs of others.
 func (m *Model) mayUse(c *call, j *job, needed gate.Sharing) bool {
 	return m.mayAccess(c, j.submitted.by.name, j.submitted.rights.Group, needed)
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// The rules use two calculators of the product: load.Plan for the instant of each arrival, and stats.Tally for sums.
-// The model does not trust them. This file compares their results with plain arithmetic in every run.
+// The model, which says what a job's result must be, uses two types of the product: load.Plan for the instant of each
+// arrival, and stats.Tally for sums. It does not trust them: this file compares their results with plain arithmetic in
+// every run.
 
 // checkArithmetic checks the schedules of a job, with its changes, and the sums of what its target has received.
 func (j *job) checkArithmetic() error {
@@ -70,7 +71,7 @@ func loadUntil(p *load.Plan, until time.Duration) (sum float64) {
 	return float64(sum * weightOf(p))
 }
 
-// unchangedLoad is loadUntil without changes and shares.
+// unchangedLoad is loadUntil for a plan that has no changes, and is not split among workflows or workers.
 func unchangedLoad(p *load.Plan, until time.Duration) float64 {
 	area := float64(float64(p.Rate.Count) * until.Seconds())
 	for _, s := range p.Stages {
@@ -84,6 +85,7 @@ func unchangedLoad(p *load.Plan, until time.Duration) float64 {
 
 // plainSum is what an attempt has sent, counted without package stats.
 type plainSum struct {
+	// The numbers of steps that were sent, of arrivals that have a latency, and of arrivals that have failed.
 	steps, measured, failed uint64
 	longest                 time.Duration // the highest latency
 }

@@ -30,13 +30,14 @@ type call struct {
 	rights       gate.Rights // the client's rights when the call began
 	moved        bool        // the client has changed its team since the call began
 	began, ended time.Duration
-	endedIn      event
+	endedIn      event // the node and the simulator's step at which the call ended
 	err          error
 }
 
 var errOpen = errors.New("no response yet")
 
-// do makes a call. record adds it to the model, and is called under the lock.
+// do makes a call by running f, and stores its details in of and its response in response. record adds the call to the
+// model, and is called under the lock.
 func do[T any](m *Model, c *client.Client, of *call, response *T, record func(), f func() (T, error)) (T, error) {
 	m.locked(func() {
 		by := cmp.Or(m.clients[c], &user{})
@@ -147,10 +148,12 @@ func (m *Model) MayChange(job string) (may bool) {
 	return may
 }
 
-// ExpectMeasured requires that the result of a job has every request: its script disturbs no worker or manager.
+// ExpectMeasured requires that the result of a job counts every request. Call it if the scenario disturbs no worker or
+// manager.
 func (m *Model) ExpectMeasured(job string) { m.locked(func() { m.job(job).undisturbed = true }) }
 
-// ExpectChangesArrive requires that all workers follow all changes of a job: its script makes them early enough.
+// ExpectChangesArrive requires that all workers follow all changes of a job. Call it if the scenario makes the changes
+// early enough for that.
 func (m *Model) ExpectChangesArrive(job string) { m.locked(func() { m.job(job).changesArrive = true }) }
 
 // told is a value that a client has received, with the time and the event of its arrival.
@@ -184,6 +187,7 @@ func (m *Model) Follow(c *client.Client, session *client.Session) client.Callbac
 	}
 }
 
+// into returns a callback that appends each value that the follower receives to list.
 func into[T any](m *Model, f *follower, list *[]*told[T]) func(T) {
 	return func(value T) {
 		m.locked(func() { *list = append(*list, &told[T]{value, m.faults.now(), m.here(f.by.name)}) })

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// confirmed returns the changes of a job that were confirmed before a time, in the order of their effect.
+// confirmed returns the changes of a job (a new rate, a pause or a resume) that the gate had confirmed before a time,
+// in the order in which they take effect.
 func (j *job) confirmed(before time.Duration) (all []protocol.WorkflowChange) {
 	for _, c := range j.changes {
 		if c.err == nil && c.ended < before {
@@ -21,14 +22,15 @@ func (j *job) confirmed(before time.Duration) (all []protocol.WorkflowChange) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b protocol.WorkflowChange) int {
-		// Changes at the same time have the order of the gate's final status.
+		// Changes that take effect at the same time are ordered as in the gate's final status.
 		stated := cmp.Or(j.end().value, &protocol.JobStatus{}).Changes
 		return cmp.Or(cmp.Compare(a.Change.At, b.Change.At), slices.Index(stated, a)-slices.Index(stated, b))
 	})
 	return all
 }
 
-// mayBeLate reports whether nodes were delayed so much that a worker may have learned of a change after its time.
+// mayBeLate reports whether nodes were delayed so much that a worker may have learned of a change after it was due.
+// reaction is the longest time that an undelayed cluster needs to pass a change on.
 func (j *job) mayBeLate() bool {
 	return slices.ContainsFunc(j.changes, func(c *change) bool {
 		return j.faults.took(c.began, c.began+j.gate.Heartbeat) < reaction
@@ -67,7 +69,7 @@ func (j *job) checkChanges() error {
 	return nil
 }
 
-// asks reports whether a change may be the result of a request.
+// asks reports whether the change that was made may be the result of the request c.
 func (c *change) asks(made protocol.WorkflowChange) bool {
 	return made.Change.Action == c.request.Action && made.Change.Rate == c.request.Rate &&
 		cmp.Or(c.request.Key, made.Key) == made.Key
@@ -86,6 +88,8 @@ func (j *job) targets(request *protocol.Change) (all []*protocol.WorkflowSpec) {
 	return all
 }
 
+// checkChange checks the gate's response to one request: the workflows that it changes, when the change takes effect,
+// and that the new rate is within the team's budget.
 func (j *job) checkChange(c *change) error {
 	if c.err != nil {
 		return j.checkRefusedChange(c)
@@ -111,6 +115,7 @@ func (j *job) checkChange(c *change) error {
 				changesOf(before, w.Name), made)
 		}
 	}
+	// The budget is not checked if the rate does not rise, or if the job's submitter has moved to another team.
 	rate := highestRate(&j.spec, slices.Concat(before, c.response.Workflows))
 	if rate <= highestRate(&j.spec, j.others(c))+rounding || j.submitted.moved {
 		return nil

@@ -37,6 +37,8 @@ func (j *job) checkEnding() error {
 		end.value.Waited, end.value.Message), err)
 }
 
+// resultWait returns how long the gate waits for other datacenters after the first result, and stuck how long load may
+// make no progress before the gate gives it up.
 func (j *job) resultWait() time.Duration { return cmp.Or(j.spec.ResultWait, j.gate.ResultWait) }
 func (j *job) stuck() time.Duration      { return cmp.Or(j.spec.Stuck, j.gate.Stuck) }
 
@@ -71,7 +73,7 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 }
 
 // checkDelivered requires that a job which has sent all its load completes, and counts all of that load. Outages of the
-// gate must not prevent that, however long or frequent: their time does not count.
+// gate must not prevent that, however long or frequent: their time does not count toward the job's time limits.
 func (j *job) checkDelivered(end *protocol.JobStatus) error {
 	if j.faults.kind != gateAway || len(j.cancels) > 0 || len(j.spec.Datacenters) == 0 {
 		return nil
@@ -98,13 +100,13 @@ func (j *job) checkDelivered(end *protocol.JobStatus) error {
 		"and only its gate was away", origin, ended, left)
 }
 
-// openingDelay returns how much of a job's deadline may have passed before its load began.
+// openingDelay returns how much of a job's deadline may have passed before its load began at origin.
 func (j *job) openingDelay(origin time.Duration) time.Duration {
 	return max(origin-j.submitted.began-j.end().value.Waited, 0)
 }
 
-// checkCalmEnding requires that, in a run without faults, each workflow ends as its engines have, unless the job was
-// cancelled or its time is up.
+// checkCalmEnding requires that, in a calm run (a run without faults), the final state of each workflow follows from
+// how its load engines have ended, unless the job was cancelled or its time is up.
 func (j *job) checkCalmEnding(end *protocol.JobStatus) error {
 	if end.State == protocol.JobCancelled {
 		return j.checkCancelled(end)
@@ -131,8 +133,8 @@ func (j *job) checkCalmEnding(end *protocol.JobStatus) error {
 	return nil
 }
 
-// outcome returns the state in which a workflow must end in a run without faults, given enough time. It returns no
-// state if the model cannot predict one.
+// outcome returns the state in which a workflow must end in a run without faults, given enough time. It returns
+// WorkflowUnknown if the model cannot predict the state.
 func (j *job) outcome(w *protocol.WorkflowSpec, end *protocol.JobStatus) protocol.WorkflowState {
 	for _, other := range end.Workflows {
 		if slices.Contains(w.After, other.Name) && other.State != protocol.WorkflowCompleted {
@@ -205,8 +207,8 @@ func (j *job) lacksRoom() bool {
 // cores returns the number of cores in one datacenter.
 func (m *Model) cores() uint32 { return m.shape.Cores * uint32(m.shape.Workers) }
 
-// checkCancelled requires that a cancelled job has the reason that a client's cancel gave, or has had no client for as
-// long as it may run unattended.
+// checkCancelled requires that a cancelled job has the reason that a client's cancel gave, or that no client has
+// followed the job for as long as it may run unattended.
 func (j *job) checkCancelled(end *protocol.JobStatus) error {
 	for _, c := range j.cancels {
 		if c.response.Accepted && strings.Contains(end.Message, c.reason) {

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// event is where and when the model has recorded something. It is zero over TCP.
+// event is where and when the model has recorded something. It is zero if the scenario runs over real TCP, and not in
+// the simulator.
 type event struct {
 	trace.Stamp
 	node string

@@ -20,7 +20,7 @@ type faults struct {
 	settle func() time.Duration // how long the cluster may take to recover fully from a fault
 
 	declared  bool          // the script injects no fault without informing the model
-	aimed     bool          // the script also calls Disturb for each fault
+	aimed     bool          // the script calls Disturb for each fault; see ExpectRecovery
 	calmUntil time.Duration // the first call of Disturb, or never; later time does not count for limits
 	failed    []string      // the workers named in calls of Disturb
 	pressure  bool          // a manager has an external source of backpressure
@@ -31,14 +31,15 @@ type faults struct {
 	delays    []delay
 	down      map[string]bool // the nodes that were down at the last sample
 
-	joined                     []string // the datacenters in which a manager has begun to lead
-	lastJoined                 time.Duration
-	earliestEpoch, latestEpoch stats.Time // by the wall clock of any gate when it used its ledger
-	gateSetBack                bool       // a gate has read its ledger with a clock that was behind, or was suspended
+	joined     []string      // the datacenters in which a manager has begun to lead
+	lastJoined time.Duration // when the latest of those managers began to lead
+	// The range of epoch, by the wall clocks of all gates when they used their ledger.
+	earliestEpoch, latestEpoch stats.Time
+	gateSetBack                bool // a gate has read its ledger with a clock that was behind, or was suspended
 	managerSuspended           bool
 
 	// settleFaults derives these fields at the end of the run.
-	gateRestarted, wallMoved bool
+	gateRestarted, wallMoved bool // wallMoved: a wall clock may differ from virtual time
 	kind                     runKind
 }
 
@@ -49,11 +50,12 @@ const (
 	anyFaults      runKind = iota // also a run over TCP, or with rare branches, which delay almost anything
 	calm                          // no fault at all
 	workersCrashed                // only crashes of workers
-	gateAway                      // a gate could not write its ledger, or crashed with one, and nothing else
-	interrupted                   // only interruptions, which must be hidden completely
+	gateAway                      // only outages of the ledger, or crashes of a gate that has a ledger
+	interrupted                   // only faults that may cost nothing but time; see Disturb
 	workersFailed                 // interruptions, and failures of workers
 )
 
+// boot is a start of a node's process.
 type boot struct {
 	node string
 	at   time.Duration
@@ -225,14 +227,16 @@ func (f *faults) isUndisturbed(c *call) bool {
 	return f.isCalm() || f.losesNothing() && c.ended < f.calmUntil
 }
 
-// hasSteadyClock reports whether the clock of every job has followed virtual time, apart from drift. A restarted gate
-// restores a job's clock from its wall clock, and a jump of that clock confirms a suspension that was counted twice.
+// hasSteadyClock reports whether the clock of every job has followed virtual time, apart from drift. A jump of a gate's
+// wall clock can affect a job's clock in two cases. A restarted gate restores the job's clock from its wall clock. And
+// if a manager has counted its suspension twice, the jump can make that wrong count look right.
 func (f *faults) hasSteadyClock() bool {
 	return f.world != nil && (!f.wallMoved || !f.gateRestarted && !f.managerSuspended)
 }
 
-// MayLoseTime reports whether no node may know for how long a job's load has run: a gate that is behind has told a new
-// manager of the load, or a suspended manager could not learn the time from the gate. The manual has this limit.
+// MayLoseTime reports whether it is possible that no node knows for how long a job's load has run. That happens if a
+// gate whose clock is behind has handed the job to a new manager, or if a suspended manager could not learn the time
+// from the gate. The manual documents this limit.
 func (m *Model) MayLoseTime(job string) bool {
 	f := &m.faults
 	return f.gateSetBack && m.adopted[job] ||
@@ -259,6 +263,6 @@ func (f *faults) bootedIn(node string, from, until time.Duration) bool {
 func longest(d time.Duration) time.Duration  { return d + d/18 + time.Millisecond }
 func shortest(d time.Duration) time.Duration { return d - d/18 - time.Millisecond }
 
-// reaction is how long a calm cluster takes at most to pass something on through all roles, with a write to the ledger
-// at each step. Delays of nodes are added to it.
+// reaction is the longest time that a cluster without faults takes to pass something on through all roles, with a write
+// to the ledger at each step. Delays of nodes are added to it.
 const reaction = 700 * time.Millisecond

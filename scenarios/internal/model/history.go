@@ -14,7 +14,8 @@ import (
 // maxCauses is how many events of a job's history a failure shows.
 const maxCauses = 16
 
-// explain names the job in an error, if any, and gives it the events from which the model has drawn its conclusion.
+// explain adds the job's name to err, which may be nil. If err is a check.Earlier, a violation that was noticed only
+// later, explain also attaches the last events of the job's history up to the violation.
 func (j *job) explain(err error) error {
 	if earlier, is := errors.AsType[*check.Earlier](err); is {
 		causes := slices.DeleteFunc(j.history(earlier.Node), func(e trace.Event) bool {

@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
+// listing is a client's call that lists jobs, with the response. The model checks the response after the run.
 type listing struct {
 	call
 	limit uint32
@@ -29,6 +30,8 @@ func (m *Model) List(ctx context.Context, c *client.Client, limit uint32) (proto
 		func() (protocol.JobList, error) { return c.List(ctx, limit) })
 }
 
+// checkLists checks each list that a client has received, unless the client has moved to another team since its call
+// began.
 func (m *Model) checkLists() error {
 	for _, l := range m.lists {
 		if l.err == nil && !l.moved {
@@ -63,6 +66,7 @@ func (m *Model) checkList(l *listing) error {
 	return nil
 }
 
+// checkListed compares the job's entry in a list with what the model knows of the job.
 func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 	if !j.submitted.moved && !j.model.mayUse(&l.call, j, gate.ShareLook) {
 		return fmt.Errorf("it belongs to %s", j.submitted.by.name)
@@ -110,8 +114,8 @@ func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 }
 
 // onlyBefore returns the job for which the listed job j waits, or nil if that is not certain. It is certain if there is
-// only one other job, whose single workflow runs. If j starts beside that job, j does not wait, although it is listed
-// as queued for a moment.
+// only one other job, whose single workflow runs. If j can start while that job runs, j does not wait, although it is
+// listed as queued for a moment.
 func (j *job) onlyBefore(l *listing) *job {
 	others := slices.DeleteFunc(j.model.known(), func(other *job) bool {
 		_, ended := other.lifetime()
@@ -130,7 +134,8 @@ func (j *job) onlyBefore(l *listing) *job {
 	return others[0]
 }
 
-// checkListedAll requires that a list has, or counts as older, every job that its client may see, and no other.
+// checkListedAll requires that a list covers exactly the jobs that its client may see. A job that exceeds the limit of
+// the list must be counted in JobList.Omitted. It checks only calm runs, which have no faults.
 func (m *Model) checkListedAll(l *listing) error {
 	if !m.faults.isCalm() {
 		return nil
@@ -158,6 +163,7 @@ func (m *Model) checkListedAll(l *listing) error {
 	return between("the number of jobs, with omitted ones,", len(l.list.Jobs)+int(l.list.Omitted), certain, possible)
 }
 
+// keptListing is a client's call for the results that a gate has kept of ended jobs, with the response.
 type keptListing struct {
 	call
 	request protocol.KeptRequest

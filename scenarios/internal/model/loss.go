@@ -19,7 +19,7 @@ func (j *job) checkLosses() error {
 	for _, r := range j.results() {
 		for i := range r.value.Lost {
 			l := &r.value.Lost[i]
-			if l.Stream.Datacenter == topo.Rogue {
+			if l.Stream.Datacenter == topo.Rogue { // a Byzantine manager, whose load the model does not see
 				continue
 			}
 			err := cmp.Or(j.checkLoss(l), j.checkBound(l), j.checkSuccessor(r.value, l),
@@ -32,6 +32,8 @@ func (j *job) checkLosses() error {
 	return nil
 }
 
+// checkLoss compares the report of one lost attempt with what has happened to it. l.Next is the worker of its
+// successor, and l.AtMost bounds the number of its requests with an unknown outcome.
 func (j *job) checkLoss(l *protocol.LostStream) error {
 	if l.At == 0 || l.Why == "" && j.model.running[l.Stream] != nil {
 		return fmt.Errorf("it must say when and why, and has the time %v and the reason %q", l.At, l.Why)
@@ -88,7 +90,7 @@ func checkLostAll(r *protocol.JobResult, w *protocol.WorkflowResult) error {
 	return nil
 }
 
-// firstBoot is by when all nodes have booted; faults come later.
+// firstBoot is the time by which all nodes have booted; faults come later.
 const firstBoot = 400 * time.Millisecond
 
 // hasFailed reports whether anything has happened to a worker since a time.
@@ -119,6 +121,7 @@ func (j *job) checkBound(l *protocol.LostStream) error {
 		return nil
 	}
 	plan, origin := shard[0].Plan, j.submitted.began
+	// mayRun is how long a worker may go on sending load without a response from its manager.
 	mayRun := j.faults.silence + j.faults.silence/10
 	if j.model.shape.Standbys > 0 {
 		mayRun = plan.Duration // the worker may run on under a manager that does not know that it was replaced
@@ -147,7 +150,8 @@ func (f *faults) before(at, d time.Duration) time.Duration {
 	return from
 }
 
-// checkSuccessor requires that a worker that never fails runs the rest of a plan, if the job allows that, and soon.
+// checkSuccessor requires that the rest of a lost attempt's plan is soon continued, if the job allows that and the
+// datacenter has a worker that never fails.
 func (j *job) checkSuccessor(r *protocol.JobResult, l *protocol.LostStream) error {
 	a := j.model.running[l.Stream]
 	mustContinue := r.State == protocol.JobCompleted

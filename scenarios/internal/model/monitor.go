@@ -17,7 +17,7 @@ import (
 // Monitor compares what a node shows its operator, in metrics and on its page, with what has happened. It is for a
 // cluster without faults. A task of that node must call it.
 func (m *Model) Monitor(node string, r interface{ Run() error }) {
-	var err, unregistered error
+	var err, unregistered error // unregistered counts only after the managers have had time to register
 	switch r := r.(type) {
 	case *gate.Gate:
 		err, unregistered = cmp.Or(r.Ready(), m.monitorJobs(r, node)), m.monitorDatacenters(r)

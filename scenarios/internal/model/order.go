@@ -6,7 +6,8 @@ import (
 )
 
 // checkOrder requires that a job does not begin before an earlier job of its team that has at least its priority, and
-// shares a datacenter or a target with it. The earlier job may be overtaken while it waits for a target.
+// shares a datacenter or a target with it. The earlier job may be overtaken while it waits for a target. The check
+// applies only to runs without faults, and not to a job whose client has moved to another team.
 func (j *job) checkOrder() error {
 	if !j.faults.isCalm() || len(j.attempts) == 0 || j.submitted.moved {
 		return nil
@@ -17,6 +18,8 @@ func (j *job) checkOrder() error {
 		if c := first.cancelledBefore(ended); c != nil {
 			ended = c.began
 		}
+		// waits says that the earlier job, first, was certainly in the queue when j began. registered is when all
+		// managers have registered, and engineStep and reaction are tolerances for the load engine and for the cluster.
 		waits := first.submitted.ended < j.submitted.began && first.submitted.began > registered &&
 			j.faults.took(first.submitted.ended, j.attempts[0].began) > engineStep &&
 			// the gate has had time to queue the earlier job
@@ -39,8 +42,8 @@ func competes(a, b *job) bool {
 	})
 }
 
-// mayWaitForTarget reports whether a third job may have occupied one of j's targets between the submission and the
-// start of the job later.
+// mayWaitForTarget reports whether a third job may have occupied one of j's targets at some time between the submission
+// of later and the start of later.
 func (j *job) mayWaitForTarget(later *job) bool {
 	return slices.ContainsFunc(j.model.known(), func(other *job) bool {
 		_, ended := other.lifetime()

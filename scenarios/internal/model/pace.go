@@ -14,7 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 )
 
-// checkPace requires that in a calm run, which has no faults, nothing takes longer than it must.
+// checkPace requires that in a calm run, which has no faults, nothing takes longer than it must. The bounds in this
+// file allow for the constant reaction, the longest time in which a calm cluster passes something through all of its
+// nodes.
 func (j *job) checkPace() error {
 	end := j.end().value
 	if !j.faults.isCalm() || end == nil {
@@ -24,7 +26,7 @@ func (j *job) checkPace() error {
 		j.checkRetention())
 }
 
-// queuePoll is how long a start may take to notice that its turn has come.
+// queuePoll is how long a queued workflow may take to notice that its turn has come.
 const queuePoll = time.Second
 
 // checkStarts requires that a workflow starts once it can: when its dependencies have ended, and the cluster has room
@@ -77,16 +79,18 @@ func (j *job) fitsBeside(from, until time.Duration) bool {
 	return cores <= j.model.cores() || others == 1
 }
 
+// hangs reports whether the attempt's engine is scripted to hang or to panic.
 func hangs(a *attempt) bool { return !a.reliable }
 
-// excludes reports whether two jobs have a target in common, and do not both share it.
+// excludes reports whether two jobs must not run together: they have a target in common, and do not both set
+// ShareTarget.
 func excludes(a, b *job) bool {
 	other := b.hosts()
 	return !(a.spec.ShareTarget && b.spec.ShareTarget) &&
 		slices.ContainsFunc(a.hosts(), func(host string) bool { return slices.Contains(other, host) })
 }
 
-// hosts returns the targets of a job's requests, in one spelling.
+// hosts returns the targets of a job's requests, each normalized to its scheme, host and port.
 func (j *job) hosts() (all []string) {
 	for i := range j.spec.Workflows {
 		for _, request := range requestsOf(&j.spec.Workflows[i].Target) {
@@ -162,8 +166,8 @@ func (j *job) checkWaited(end *protocol.JobStatus) error {
 	return between("the time of its load", end.Elapsed-end.Waited, least-reaction, ran+slack)
 }
 
-// checkEnds requires that a job ends when its load has, or when the first of its limits is reached, and that clients
-// learn of it.
+// checkEnds requires that a job ends when its load has ended, or when the first of its limits is reached, and that
+// clients learn of the end.
 func (j *job) checkEnds(end *protocol.JobStatus) error {
 	soonest, latest := j.lifetime()
 	due := min(j.submitted.ended+end.Waited+end.Deadline,
@@ -197,7 +201,8 @@ func (j *job) checkEnds(end *protocol.JobStatus) error {
 	return nil
 }
 
-// givenUpAt returns when a workflow is decided although some engines hang: after the result wait, or when it is stuck.
+// givenUpAt returns when the gate must end a workflow although some of its engines hang: after the job's ResultWait, or
+// when the workflow counts as stuck.
 func (j *job) givenUpAt(w *protocol.WorkflowSpec) time.Duration {
 	origin, _ := span(j.attempts)
 	if origin == never {
@@ -213,10 +218,10 @@ func (j *job) givenUpAt(w *protocol.WorkflowSpec) time.Duration {
 	return at
 }
 
-// keptAtMost returns for how long after its end a calm gate knows a job.
+// keptAtMost returns the longest time for which the gate knows a job after the job's end, in a run without faults.
 func (m *Model) keptAtMost() time.Duration { return m.gate.Retention + m.gate.PushTimeout/2 + reaction }
 
-// checkRetention requires that the gate knows a job for its retention, and not for longer.
+// checkRetention requires that the gate knows an ended job for the configured Retention, and not for longer.
 func (j *job) checkRetention() error {
 	soonest, latest := j.lifetime()
 	for _, q := range j.queries {
@@ -230,7 +235,8 @@ func (j *job) checkRetention() error {
 	return nil
 }
 
-// checkElapsed requires that the result of a workflow has the time from the acceptance of its job until it was made.
+// checkElapsed requires that the Elapsed of a workflow's result is the time from the acceptance of the job until the
+// result was made.
 func (j *job) checkElapsed(r told[protocol.WorkflowResult]) error {
 	if !j.faults.losesNothing() {
 		return nil

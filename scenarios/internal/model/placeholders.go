@@ -25,8 +25,8 @@ type filler struct {
 	missing  string       // the first placeholder without a value
 }
 
-// fill returns the target that workers must get, and the first placeholder that has no value. Iterations keep their
-// placeholders, and get the list of the values.
+// fill returns the target that workers must get, and the first placeholder that has no value. A target with an
+// Iteration (several steps) keeps its placeholders, and gets the list of their values instead.
 func fill(t load.Target, provided func(workflow, name string) (load.Value, bool)) (filled load.Target, missing string) {
 	f := &filler{secrets: t.Secrets, provided: provided}
 	if t.Iteration == nil {

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// checkMessage requires that a job which has ended by itself names every datacenter that fell short, with its error.
+// checkMessage requires that the message of a job which was not stopped early names every datacenter that did not
+// complete its load, with the datacenter's error.
 func (j *job) checkMessage(r *protocol.JobResult) error {
 	stopped := r.State == protocol.JobCancelled || j.spec.LostWorkers == protocol.LostFail && len(r.Lost) > 0
 	if stopped || r.Revision > 1 {
@@ -44,7 +45,8 @@ func (j *job) checkMessage(r *protocol.JobResult) error {
 	return nil
 }
 
-// example is a failed request that an engine has reported with its response.
+// example is a failed request that a simulated load generator has reported with its response. A result may show it as
+// an example of the failures.
 type example struct {
 	url         string
 	ended, took time.Duration
@@ -59,7 +61,7 @@ func (a *attempt) explain(s *load.Sample) {
 		return
 	}
 	e := example{
-		// The name of a datacenter is also the token that it provides, so the URL has only a hash of the stream.
+		// A datacenter's name is also a token in its responses, so the URL has only a hash of the stream's name.
 		url:   fmt.Sprintf("/%x/%d", choice.HashString(0, a.Stream.String()), len(a.examples)),
 		ended: a.began + s.End.Sub(a.Start), took: s.End.Sub(s.Sent),
 	}
@@ -88,7 +90,7 @@ func (j *job) checkSecrets(r *protocol.JobResult) error {
 }
 
 // checkExamples requires that each example failure in a result really happened. A result that counts all requests must
-// have an example if an engine has reported any.
+// have an example if a load generator has reported any.
 func (j *job) checkExamples(r *protocol.WorkflowResult, countsAll bool) error {
 	var all []example
 	for _, a := range j.of(r.Workflow, "") {

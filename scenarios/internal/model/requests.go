@@ -32,7 +32,9 @@ func (j *job) checkRequests() (first error) {
 // checkContent compares the requests of an attempt with the requests that its workflow specifies, filled with the
 // values that earlier workflows have provided. All attempts of a workflow must send the same content.
 func (j *job) checkContent(w *protocol.WorkflowSpec, a *attempt) error {
-	got, known := wire.Marshal(&a.Target), !j.submitted.moved // a team may add restrictions
+	// Known says that the model can predict the content. It cannot if the submitter has moved to another team, which
+	// may add restrictions.
+	got, known := wire.Marshal(&a.Target), !j.submitted.moved
 	if first := j.of(w.Name, "")[0]; first != a {
 		if !bytes.Equal(got, wire.Marshal(&first.Target)) {
 			return fmt.Errorf("it sends %s, and %v sends %s", describe(&a.Target), first.Stream,
@@ -60,7 +62,8 @@ func (j *job) checkContent(w *protocol.WorkflowSpec, a *attempt) error {
 	return nil
 }
 
-// counted returns the number of requests that a workflow provides under a name. told is false if no client was told.
+// counted returns the count of requests (sent, ok or failed) that a workflow provides as a value to later workflows.
+// told is false if no client has received the workflow's result.
 func (j *job) counted(workflow, name string) (v load.Value, told bool) {
 	for _, f := range j.followers {
 		for _, r := range f.workflows {
@@ -75,7 +78,7 @@ func (j *job) counted(workflow, name string) (v load.Value, told bool) {
 }
 
 // provided returns the value that a workflow provides under a name. The first datacenter and shard with such a value
-// wins. A fault may have lost that value, so then any shard's value that occurs in sent is accepted.
+// wins. A fault may have lost that value, so in a run with faults any shard's value that occurs in sent is accepted.
 func (j *job) provided(workflow, name string, sent []byte) (v load.Value, ok bool) {
 	attempts := j.of(workflow, "")
 	slices.SortFunc(attempts, func(a, b *attempt) int { return a.Stream.Compare(b.Stream) })
@@ -104,7 +107,8 @@ func (j *job) checkPlan(w *protocol.WorkflowSpec, a *attempt) error {
 	share, shard := whole.Shares[own], whole.Shares[own+1]
 	whole.Shares, whole.Changes = whole.Shares[:own], nil
 	if a.Stream.Attempt > 1 {
-		whole.Done = "" // the iterations that the users have had before a handover
+		// Done has the iterations that the users started before a handover, and is not part of the submitted plan.
+		whole.Done = ""
 	}
 	if !bytes.Equal(wire.Marshal(&whole), wire.Marshal(&w.Plan)) {
 		return fmt.Errorf("its plan is %+v, must be %+v", whole, w.Plan)
@@ -129,7 +133,8 @@ func (j *job) checkPlan(w *protocol.WorkflowSpec, a *attempt) error {
 		between("the cores of its shard", shard.Width, 1, j.model.shape.Cores))
 }
 
-// datacentersOf returns where a job runs. sure is false if some of them may not have been registered at its gate.
+// datacentersOf returns the datacenters in which a job runs. sure is false if some of them may not have been registered
+// at the job's gate.
 func (j *job) datacentersOf() (names []string, sure bool) {
 	if len(j.spec.Datacenters) > 0 {
 		return j.spec.Datacenters, true
@@ -145,8 +150,8 @@ func (j *job) datacentersOf() (names []string, sure bool) {
 // their gate.
 const registered = 3 * time.Second
 
-// checkNumbers requires that no two arrivals have the same number, whatever their workers knew of changes. Only a
-// successor may repeat some: see Model.MayLoseTime.
+// checkNumbers requires that no two arrivals have the same number, whichever changes of the plan their workers knew.
+// Only a successor may repeat some numbers: see Model.MayLoseTime.
 func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 	type sending struct {
 		by *attempt
@@ -174,10 +179,11 @@ func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 	return first
 }
 
-// engineStep is how late a scripted engine may send.
+// engineStep is how late the scenarios' fake load engine may send an arrival.
 const engineStep = 60 * time.Millisecond
 
-// changeNotice is how late a scripted engine may notice the first change, because it only looks at each arrival.
+// changeNotice is how late the fake load engine may notice the first change of its plan, because it checks for changes
+// only when an arrival is due.
 const changeNotice = 2 * time.Second
 
 // checkTimes requires that all attempts of a workflow, including successors, follow one schedule, and that each arrival
@@ -218,7 +224,7 @@ func (j *job) checkTimes(w *protocol.WorkflowSpec) (first error) {
 	return first
 }
 
-// firstAfter returns the first arrival or end of some attempts after a time.
+// firstAfter returns the first event of the attempts after a time: the sending of an arrival, or an attempt's end.
 func firstAfter(attempts []*attempt, at time.Duration) (first event) {
 	for _, a := range attempts {
 		next := a.endedIn

@@ -13,7 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// checkResults checks every result of a job, and of its workflows, that a client was told.
+// checkResults compares every result that a client has received, of a job or of its workflows, with what the engines
+// have really sent. The helper seen reduces counts to those that an engine records. A job is observed if the model sees
+// all its load, and a run is calm if it has no faults.
 func (j *job) checkResults() (first error) {
 	for _, r := range j.results() {
 		if err := j.checkResult(r.value); err != nil {
@@ -75,8 +77,8 @@ func (j *job) checkResult(r *protocol.JobResult) error {
 		sameTimes("send lag", &r.Measures.SendLag, &received.Measures.SendLag))
 }
 
-// checkMeasured requires that a result has measured totals if and only if its job asked for them. Without a warm-up
-// they must equal the job's totals, even if windows were lost.
+// checkMeasured requires that a result has measured totals, which leave out the warm-up, if and only if its job asked
+// for them. Without a warm-up they must equal the job's totals, even if windows were lost.
 func (j *job) checkMeasured(r *protocol.JobResult) error {
 	if r.Measured == nil || !j.spec.Measure {
 		return equal("it has totals after the warm-up", r.Measured != nil, j.spec.Measure)
@@ -137,7 +139,7 @@ func (j *job) checkBooks(r *protocol.JobResult) error {
 // planned returns how many arrivals a job has with some changes, and how many requests if all succeed. Each is 0 if
 // it depends on the target.
 func (j *job) planned(changes []protocol.WorkflowChange) (arrivals, requests uint64) {
-	repeats := false // Some users take a step again after a time.
+	repeats := false // Some users repeat a step at intervals, so the number of requests depends on time.
 	for _, w := range j.spec.Workflows {
 		w.Plan.Changes = changesOf(changes, w.Name)
 		if w.Plan.Closed && w.Plan.Iterations == 0 {
@@ -196,7 +198,7 @@ func (j *job) checkWorkflow(r *protocol.WorkflowResult) error {
 			(!d.Whole || d.State == protocol.EndFailed || d.State == protocol.EndLost) {
 			return fmt.Errorf("it is COMPLETED, and its datacenter is %+v", d)
 		}
-		if d.Datacenter == topo.Rogue {
+		if d.Datacenter == topo.Rogue { // a Byzantine manager, whose load the model does not see
 			continue
 		}
 		received := sum(j.of(r.Workflow, d.Datacenter))
@@ -226,8 +228,8 @@ func (j *job) checkWorkflow(r *protocol.WorkflowResult) error {
 		sameSteps(r.Steps, received.Steps))
 }
 
-// checkWhole checks each datacenter that a result marks as Whole and that has lost no attempt. Its totals must match
-// what its engines sent, and it may have failed only if an engine has.
+// checkWhole checks each datacenter that a result marks as Whole (its result and all its statistics have arrived) and
+// that has lost no attempt. Its totals must match what its engines sent, and it may have failed only if an engine has.
 func (j *job) checkWhole(job *protocol.JobResult, r *protocol.WorkflowResult) error {
 	for _, d := range r.Datacenters {
 		lost := slices.ContainsFunc(job.Lost, func(l protocol.LostStream) bool {
@@ -308,7 +310,7 @@ func (m *Model) CheckSoFar(session *client.Session) {
 		equal("the number of workflows", len(r.Workflows), len(status.Workflows)),
 		equal("whether it is balanced", r.Books.Balanced(), false), equal("its message", r.Message, status.Message),
 		sameCauses(r.Causes, status.Causes), equal("its requests", r.InRequests().Counts, requests))
-	if len(books.Gaps) == 0 && len(books.Windows()) < 200 { // the session merges older windows into a sum
+	if len(books.Gaps) == 0 && len(books.Windows()) < 200 { // the session merges its first windows into a sum
 		var totals stats.Counts
 		for i := range r.Workflows {
 			totals, _ = totals.Add(r.Workflows[i].Totals)

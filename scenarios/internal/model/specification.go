@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// This file has what follows from a job's specification, as docs/reference/job-file.md describes it. The product has
-// functions for the same, which the model must not call: it would share their mistakes.
+// This file derives facts from a job's specification, as docs/reference/job-file.md describes it. The product has
+// functions that compute the same facts, but the reference model must not call them: it would share their mistakes.
 
 // highestPriority is the highest priority that a job may have.
 const highestPriority = 9
@@ -60,7 +60,8 @@ func loadDuration(spec *protocol.JobSpec) time.Duration {
 	return slices.Max(append(ends, 0))
 }
 
-// coresAtOnce returns how many cores of its own a job needs in each datacenter. One-core workflows share a core.
+// coresAtOnce returns the highest number of unshared cores that a job needs at one time in each datacenter. Workflows
+// with one core do not count, because they share a core.
 func coresAtOnce(spec *protocol.JobSpec) (highest uint32) {
 	ends, _ := plannedEnds(spec)
 	for _, end := range ends {
@@ -120,7 +121,7 @@ func plannedRequests(w *protocol.WorkflowSpec, arrivals uint64) (n uint64) {
 	return n
 }
 
-// usersOf returns the highest number of users of a whole closed plan.
+// usersOf returns the highest number of users of a closed-model plan that has not been split into shards.
 func usersOf(p *load.Plan) (users uint64) {
 	for _, s := range p.Stages {
 		users = max(users, s.From, s.To)
@@ -137,7 +138,7 @@ func weightOf(p *load.Plan) float64 {
 	return weight
 }
 
-// changesOf returns the changes of one workflow.
+// changesOf returns the changes of one workflow's load that were made while the job ran.
 func changesOf(all []protocol.WorkflowChange, workflow string) (changes []load.Change) {
 	for _, c := range all {
 		if c.Workflow == workflow {

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// checkStatuses checks every status of a job that a client was told.
+// checkStatuses checks every status of a job that a client has received, or that the gate has shown to its operator. It
+// returns the earliest violation.
 func (j *job) checkStatuses() (first error) {
 	received := sum(j.attempts)
 	for _, s := range slices.AppendSeq(slices.Clone(j.reports), j.statuses) {
@@ -103,7 +104,8 @@ func (j *job) maxWait(missing bool) time.Duration {
 	return cmp.Or(j.spec.QueueWait, j.gate.QueueWait)
 }
 
-// checkClock checks the times in a status that was told at some time. A deadline is extended only when it is near.
+// checkClock checks the times in a status that was received at the time at. The gate may extend a deadline only shortly
+// before it expires.
 func (j *job) checkClock(s *protocol.JobStatus, at time.Duration) error {
 	if !j.faults.hasSteadyClock() {
 		return nil
@@ -117,7 +119,8 @@ func (j *job) checkClock(s *protocol.JobStatus, at time.Duration) error {
 	return err
 }
 
-// checkCounts requires that a status counts only what the target has received, each with its cause.
+// checkCounts requires that a status counts only requests that the target of the load has received, and that it has a
+// cause for each of them.
 func (j *job) checkCounts(s *protocol.JobStatus, received *stats.Tally) error {
 	err := explained(s.Causes, s.Totals)
 	if j.isObserved() {
@@ -133,8 +136,8 @@ func (j *job) checkCounts(s *protocol.JobStatus, received *stats.Tally) error {
 	return err
 }
 
-// checkProgress requires that a later status never goes back behind an earlier status, even across restarts of the
-// gate.
+// checkProgress requires that the status s shows at least the progress of an earlier status, even across restarts of
+// the gate.
 func checkProgress(earlier, s *protocol.JobStatus) error {
 	for i, w := range earlier.Workflows {
 		if now := s.Workflows[i]; now.State < w.State || w.State.Ended() && now != w {
@@ -199,7 +202,8 @@ func (j *job) checkFresh(f *follower, s *protocol.JobStatus, until time.Duration
 	return j.checkCounted(s, j.faults.before(until, config.DriftTolerance+config.ClosingTolerance+j.gate.PushInterval))
 }
 
-// checkCounted requires that a status has the arrivals that the gate had to have counted at some time.
+// checkCounted requires that a status counts all arrivals that are early enough for their results to have reached the
+// gate by the time at.
 func (j *job) checkCounted(s *protocol.JobStatus, at time.Duration) error {
 	ended := 0
 	for _, a := range j.attempts {

@@ -17,30 +17,30 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// attempt is what the target received from one run of an engine.
+// attempt is what the target, the simulated service under load, has received from one run of a load engine.
 type attempt struct {
 	load.Assignment
 	node, worker, engine     string
-	reliable                 bool // the engine sends what is due, unless it returns an error
-	hasSteps                 bool // the engine records the steps of iterations itself
-	began, ended             time.Duration
-	beganIn, endedIn, lastIn event
+	reliable                 bool          // the engine sends what is due, unless it returns an error
+	hasSteps                 bool          // the engine records the steps of iterations itself
+	began, ended             time.Duration // in virtual time; ended is never until the engine returns
+	beganIn, endedIn, lastIn event         // where it began, ended, and last released an arrival
 	err                      error
-	arrivals                 []arrival // of an open plan
-	last                     time.Duration
-	followed                 []load.Change
-	examples                 []example
-	provided                 []load.Value
+	arrivals                 []arrival     // of an open plan
+	last                     time.Duration // when it last released an arrival
+	followed                 []load.Change // the changes of the plan that the engine has seen
+	examples                 []example     // the failed requests that are reported with their responses
+	provided                 []load.Value  // the values that it has taken from responses for later workflows
 	tally                    stats.Tally
-	plain                    plainSum
-	limits                   error // set if the engine was not given its worker's limits
+	plain                    plainSum // counts like tally, but without package stats
+	limits                   error    // set if the engine was not given its worker's limits
 }
 
 // arrival is a request, or an iteration. Its number determines its row of data and its generated values.
 type arrival struct {
 	number uint64
 	at     time.Duration
-	step   uint64
+	step   uint64 // the step of the simulation in which it was sent
 }
 
 // sentIn returns the event in which an attempt has sent an arrival.
@@ -260,7 +260,8 @@ func atMost(what string, got, received stats.Counts) error {
 	return nil
 }
 
-// isObserved reports whether the model sees the load of all of a job's datacenters.
+// isObserved reports whether the model sees the load of all of a job's datacenters. It does not see the load of
+// topo.Rogue, the datacenter of a Byzantine manager.
 func (j *job) isObserved() bool { return !slices.Contains(j.spec.Datacenters, topo.Rogue) }
 
 // datacenters returns the names of the cluster's datacenters.

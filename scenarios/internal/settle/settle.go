@@ -19,12 +19,12 @@ type Cluster struct {
 	world *sim.World
 	shape *topo.Shape
 
-	gate       process // with several gates, the latest leader
-	token      uint64
-	managers   map[string][]process     // by datacenter: who believes that it leads, the latest first
+	gate       process                  // with several gates, the latest leader
+	token      uint64                   // the fencing token of that leader; 0 with a single gate
+	managers   map[string][]process     // by datacenter: managers that believe they lead, the latest first
 	heartbeats map[string]time.Duration // by node: when a manager last responded to its worker
-	work       []work
-	repeatedAt time.Duration // when the gate last got an entry that it did not apply
+	work       []work                   // unfinished work
+	repeatedAt time.Duration            // when the gate last got an entry that it did not apply
 }
 
 // process is one incarnation of a node.
@@ -33,7 +33,7 @@ type process struct {
 	incarnation int
 }
 
-// work is something that a process must end.
+// work is a job, an attempt or a client's session that a process must finish before the cluster has settled.
 type work struct {
 	process
 	kind, subject string
@@ -145,6 +145,7 @@ func (c *Cluster) Pending(faultsEnded time.Duration) string {
 	return ""
 }
 
+// runs reports whether an incarnation of a node is still alive.
 func (c *Cluster) runs(p process) bool {
 	node := c.world.Node(p.node)
 	return node != nil && node.HasTasks() && node.Incarnation() == p.incarnation

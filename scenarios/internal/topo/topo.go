@@ -14,10 +14,10 @@ import (
 const (
 	Gate   = "g1" // the only gate, or the first of several
 	Ledger = "l1" // the ledger that several gates share
-	Prober = "c0" // the client of the last job of each run
+	Prober = "c0" // the client that submits a last job after the faults, to probe that the cluster works
 )
 
-// Rogue is the datacenter of a node that only acts as a manager and its worker.
+// Rogue is the datacenter of the Byzantine node, which poses as a manager and its worker, and sends invalid messages.
 const Rogue = "dc-x"
 
 // GateNumber names one of several gates.

@@ -36,7 +36,7 @@ func Log[V comparable]() porcupine.Model {
 // record is a log, represented by its last record. Logs share their common prefix, so that an append is cheap.
 type record[V comparable] struct {
 	before   *record[V]
-	jump     *record[V] // an earlier record, by which prefix takes O(log n) steps
+	jump     *record[V] // an earlier record; prefix follows these links to take only O(log n) steps
 	position int
 	value    V
 }

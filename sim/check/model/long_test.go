@@ -13,8 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check/model"
 )
 
-// Each step continues a random earlier state, as a search does.
-func TestStatesOfAQueueThatShareValuesStayApart(t *testing.T) {
+// The states of the queue model share memory, and a step from one state must not change another. Each step here
+// continues a random earlier state, as the search for a linearization does.
+func TestQueueStatesThatShareMemoryStayIndependent(t *testing.T) {
 	queue, random := model.Queue[int](), rand.New(rand.NewPCG(1, 2))
 	states, values := []any{queue.Init()}, [][]int{nil}
 	for range 3000 {

@@ -33,7 +33,8 @@ func lost(output any) bool {
 	return is
 }
 
-// asRegister declares that a model is a register with states of type S, which a read returns.
+// asRegister declares that a model is a register with states of type S, which a read returns. access says whether an
+// operation reads or writes, and which value. The checker then sorts the history instead of searching.
 func asRegister[S comparable](m porcupine.Model, access func(input, output any) linear.Access) porcupine.Model {
 	register := linear.Object{Access: access, Blank: func(initial any) (any, bool) {
 		_, ok := initial.(S)
@@ -42,7 +43,8 @@ func asRegister[S comparable](m porcupine.Model, access func(input, output any) 
 	return register.Declare(m)
 }
 
-// writes returns the access of a write. seenAs is the output of a read that sees it.
+// writes describes a write for asRegister. seenAs is the output of a read that sees the write. A write that has
+// returned an output is not described.
 func writes(seenAs, output any) linear.Access {
 	if !noOutput(output) {
 		return linear.Access{}
@@ -50,7 +52,7 @@ func writes(seenAs, output any) linear.Access {
 	return linear.Access{Kind: linear.Write, Value: seenAs}
 }
 
-// reads returns the access of a read.
+// reads describes a read for asRegister.
 func reads(output any) linear.Access {
 	if lost(output) {
 		return linear.Access{Kind: linear.LostRead}

@@ -20,7 +20,7 @@ type kind struct {
 	name   string
 	model  porcupine.Model
 	input  *rapid.Generator[any]
-	object func() func(input any) (output any)
+	object func() func(input any) (output any) // makes a new object, as a function that applies an operation
 }
 
 var (
@@ -82,8 +82,10 @@ func kinds() []kind {
 }
 
 // concurrently simulates clients that use a real object at random. Each operation is carried out at some moment or
-// never, and gets its response later or never. noting is the percentage of effects that are recorded.
+// never, and gets its response later or never. noting is the percentage of executed operations for which TookEffect is
+// called.
 func concurrently(t *rapid.T, k kind, noting int) *check.History {
+	// A question is an operation whose client still waits for the response.
 	type question struct {
 		op     *check.Operation
 		done   bool
@@ -206,6 +208,7 @@ func TestOperationsAreDescribedAsText(t *testing.T) {
 	assert.Equal(t, "2 records", model.Log[int]().DescribeState(appended(t, 1, 2)))
 }
 
+// appended returns the state of a log model to which the values were appended.
 func appended(t *testing.T, values ...int) any {
 	t.Helper()
 	log := model.Log[int]()

@@ -6,6 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check/model"
 )
 
+// newRegister returns a correct sequential register, as a function from an operation's input to its output. The other
+// functions of this file do the same for the other models of the package.
 func newRegister() func(any) any {
 	value := 0
 	return func(input any) any {
@@ -50,6 +52,7 @@ func newStore() func(any) any {
 }
 
 func newLock() func(any) any {
+	// entered is the highest fencing token that the resource has accepted.
 	owner, token, entered := "", uint64(0), uint64(0)
 	return func(input any) any {
 		switch in := input.(type) {

@@ -16,6 +16,7 @@ import (
 // A history of any length is judged if all enqueued values differ. If they repeat, a few dozen concurrent enqueues can
 // be too many, unless you record the effects of all operations (check.Operation.TookEffect).
 func Queue[V comparable]() porcupine.Model {
+	// Declare tells package linear what each operation reads and writes, so that it can check long histories.
 	object := linear.Object{
 		IsQueue: true,
 		Blank: func(initial any) (any, bool) {

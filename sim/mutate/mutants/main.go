@@ -1,15 +1,16 @@
 // Command mutants reintroduces known bugs, one at a time, and reports which of them the checks catch, and how
 // soon.
 //
-//	go run ./sim/mutate/mutants                                all of testdata/mutants
-//	go run ./sim/mutate/mutants -quick F5-merge-slot-by-slot   one, on few seeds
-//	go run ./sim/mutate/mutants -score SCORE.md -resume FILE   as a page; FILE keeps what is measured
-//	go run ./sim/mutate/mutants -against SCORE.md              on few seeds; none much slower than the page
-//	go run ./sim/mutate/mutants -refresh                       propose edits for those that no longer apply
+//	go run ./sim/mutate/mutants                                run all mutants in testdata/mutants
+//	go run ./sim/mutate/mutants -quick F5-merge-slot-by-slot   run one mutant, on few seeds
+//	go run ./sim/mutate/mutants -score SCORE.md -resume FILE   write the results to a page; FILE keeps the progress
+//	go run ./sim/mutate/mutants -against SCORE.md              run on few seeds, and compare with that page
+//	go run ./sim/mutate/mutants -refresh                       propose edits for mutants that no longer apply
 //
 // It works for any module with a scenario test based on sim/simtest; -root, -dir, -package and -test say where
-// to find things. Exit codes: 0 all caught (blunt ones are listed, but do not count as failures); 1 a mutant
-// survived, was caught by something other than what it names or much later than the page says, or no longer
+// to find things. A mutant is "blunt" if the first schedule of every search catches it, which proves nothing about
+// the search. Exit codes: 0 all caught (blunt mutants are listed, but do not count as failures); 1 a mutant
+// survived, was caught by another check than it names or much later than the page says, or no longer
 // applies or builds; 2 invalid usage; 3 the runner itself failed.
 //
 //simvet:outside a command on a real machine

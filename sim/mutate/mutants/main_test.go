@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// mutants runs the command on a toy module, and returns its exit code, standard output and standard error.
 func mutants(t *testing.T, args ...string) (code int, out, problems string) {
 	t.Helper()
 	var o, p strings.Builder
@@ -23,7 +24,7 @@ func TestTheExitCodeSaysWhetherAllWereCaught(t *testing.T) {
 	need.Compiler(t)
 	code, out, _ := mutants(t, "-dir=../mutants", "tested")
 	require.Equal(t, 0, code)
-	require.Contains(t, out, "\n1 of 1 caught, 0 blunt\n")
+	require.Contains(t, out, "\n1 of 1 caught, 0 blunt\n") // A blunt mutant fails on every schedule.
 
 	code, out, problems := mutants(t, "-dir=../mutants", "gone")
 	require.Equal(t, 1, code)

@@ -24,8 +24,8 @@ const Folder = "data"
 const Segment = 32 << 10
 
 const (
-	perCall   = 20
-	maxNumber = 3 * perCall // the check writes three times
+	perCall   = 20          // records that one call of the program writes
+	maxNumber = 3 * perCall // cluster.Store calls the program three times to write
 )
 
 // Store is an open store. Records are put in the order of their numbers, from 0 on.
@@ -34,7 +34,7 @@ type Store struct {
 	Get   func(number uint64) ([]byte, error) // nil or Missing if there is no such record
 	Close func() error
 
-	Missing error
+	Missing error // the store's error for a record that does not exist; may be nil
 }
 
 // Key returns the key of a record, for stores that need one.

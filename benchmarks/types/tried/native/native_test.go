@@ -1,5 +1,5 @@
-// Package native reproduces, as plain Go tests, the bugs that ops.Check finds in the package named tried. Each test
-// fails as soon as its bug shows, and says after how many attempts.
+// Package native reproduces, as plain Go tests, the bugs in public libraries that ops.Check finds in the parent
+// package. Each test fails as soon as its bug shows, and says after how many attempts.
 package native
 
 import (
@@ -75,7 +75,7 @@ func TestBatcherRunConcurrentWithShutdown(t *testing.T) {
 	}
 }
 
-func TestStopOfTTLCache(t *testing.T) {
+func TestTTLCacheStopLeavesNoGoroutine(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for range 1000 {
 		c := ttlcache.New(ttlcache.WithTTL[string, int](time.Hour))
@@ -88,7 +88,7 @@ func TestStopOfTTLCache(t *testing.T) {
 	}
 }
 
-func TestMPMCQueueRefusesWithRoom(t *testing.T) {
+func TestMPMCQueueAcceptsWhileItHasRoom(t *testing.T) {
 	for i := range attempts {
 		q := xsync.NewMPMCQueue[int](8)
 		var first, second bool
@@ -118,7 +118,7 @@ func TestQuartzStartConcurrentWithWait(t *testing.T) {
 	}
 }
 
-func TestAcquireOfWeightZero(t *testing.T) {
+func TestAcquireOfZeroDoesNotWaitBehindACancelledCaller(t *testing.T) {
 	s := semaphore.NewWeighted(1)
 	_ = s.Acquire(context.Background(), 1)
 	ctx, cancel := context.WithCancel(context.Background())

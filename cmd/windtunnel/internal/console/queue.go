@@ -4,8 +4,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/logqueue"
 )
 
-// QueueOutput calls StopWithReader and makes Out and Err non-blocking, because a command that controls load must never
-// wait for its output. They drop text that a blocked output cannot take. Writes to Data are never dropped.
+// QueueOutput makes Out and Err non-blocking, because a command that controls load must never wait for its output. They
+// drop text that a blocked output cannot take. Writes to c.Data are never dropped. It also calls StopWithReader, so
+// that a closed output counts as an interrupt.
 func (c *Console) QueueOutput() {
 	c.StopWithReader()
 	c.queue = &logqueue.Queue{}

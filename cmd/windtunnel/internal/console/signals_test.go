@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// timeout(1) signals its child and then the child's group: that is one interrupt. A user who presses Ctrl-C again
-// causes a second one.
+// timeout(1) signals its child and then the child's process group: these two signals are one interrupt. A user who
+// presses Ctrl-C again causes a second interrupt.
 func TestSignalsAtOnceAreOneInterrupt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		signals := make(chan os.Signal, 8)

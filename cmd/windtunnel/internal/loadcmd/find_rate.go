@@ -119,7 +119,7 @@ func (v *stepView) on(step web.Result) web.Result {
 type search struct {
 	command    *RunCommand
 	console    *commandIO
-	place      *place
+	place      *place // the gate that runs the steps, and its client
 	spec       protocol.JobSpec
 	load       *findrate.Load
 	thresholds threshold.Set
@@ -242,7 +242,7 @@ func (s *search) run(next ratesearch.Decision) error {
 		Rate: rate, Length: next.Length, WarmUp: next.WarmUp, Took: took, Criteria: s.thresholds.Conditions,
 		Timeout: s.load.Timeout(), Ending: &end.Ending, Windows: windows, Journey: s.config.Journey,
 	}
-	if s.place.group != nil {
+	if s.place.group != nil { // The cluster runs in this process, so the CPU use of its load is known.
 		taken.Processors = min(1, (processorTime()-used).Seconds()/next.Length.Seconds()/float64(runtime.NumCPU()))
 	}
 	step, row := taken.Measure()

@@ -153,7 +153,7 @@ func (i *InitCommand) contentUntil(ctx context.Context) (*convert.File, error) {
 }
 
 // record runs the recording proxy until the first interrupt. If the job file goes to standard output, the proxy's
-// messages do not.
+// messages go to standard error.
 func (i *InitCommand) record(c *commandIO) (*convert.File, error) {
 	if err := checkNew([]output{{"FILE", i.File}}); err != nil { // Fail now, before the user records anything.
 		return nil, exitcode.With(exitcode.Usage, err)

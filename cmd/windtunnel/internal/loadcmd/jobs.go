@@ -288,7 +288,7 @@ func acceptedAt(
 	return time.Time{}
 }
 
-// criteria returns the criteria of the job and of the flags.
+// criteria returns the thresholds by which the job is judged: the job's own, and the thresholds of the flags.
 func (f *FollowCommand) criteria(job protocol.JobStatus) (judged criteria.Criteria, err error) {
 	if judged, err = criteria.OfFollowed(job, f.Threshold, jobfile.ThresholdsOf); err != nil {
 		return judged, exitcode.With(exitcode.Usage, err)

@@ -45,7 +45,7 @@ func TestOnlyARequestWithoutEffectIsReportedAsRefused(t *testing.T) {
 }
 
 func TestAdviceIsGivenIfAnyAttemptMayHaveAnEffect(t *testing.T) {
-	var unknown doubt
+	var unknown doubt // records whether any failed attempt may have taken effect
 	busy := &rpc.CallError{To: "g:1", Method: "m", Definite: true, Cause: rpc.Busy}
 	require.Same(t, busy, unknown.explain(unknown.note(busy), "Look"))
 	_ = unknown.note(&rpc.CallError{Cause: rpc.StandBy})
@@ -59,7 +59,7 @@ func TestAdviceIsGivenIfAnyAttemptMayHaveAnEffect(t *testing.T) {
 	require.NoError(t, unknown.explain(nil, "Look"))
 }
 
-func TestAFollowedJobIsDatedByItsAcceptance(t *testing.T) {
+func TestAcceptedAtUsesTheElapsedTimeOrTheAgeInTheJobList(t *testing.T) {
 	list := func(context.Context, uint32) (protocol.JobList, error) {
 		return protocol.JobList{Jobs: []protocol.ListedJob{{Job: "listed", Age: time.Minute}}}, nil
 	}

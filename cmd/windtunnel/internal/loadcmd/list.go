@@ -95,7 +95,7 @@ func listText(c *commandIO, list protocol.JobList, headlines []*results.Headline
 	}
 }
 
-// about formats an estimated duration. It omits the seconds of a duration that has minutes.
+// about formats an estimated duration. Above two minutes, it rounds to minutes.
 func about(d time.Duration) string {
 	if d > 2*time.Minute {
 		return jobspec.FormatDuration(d.Round(time.Minute))
@@ -120,7 +120,7 @@ type listedJob struct {
 	Paused   bool           `json:"paused,omitempty"`
 	Verdict  string         `json:"verdict,omitempty"` // missing until the job has a result, like ExitCode
 	ExitCode *int           `json:"exit_code,omitempty"`
-	Measured *listedFigures `json:"measured,omitempty"` // The figures above include the warm-up.
+	Measured *listedFigures `json:"measured,omitempty"` // without the warm-up, unlike the figures above
 }
 
 type listedFigures struct {

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// place is a gate that runs jobs, and a client of it.
+// place is where the command runs its jobs: a gate, and a client that is connected to it.
 type place struct {
 	gate      core.Address
 	submitter *remote.Client

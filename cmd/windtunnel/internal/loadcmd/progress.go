@@ -20,7 +20,7 @@ import (
 type progress struct {
 	console *commandIO
 	job     string
-	course  *series.Recorder
+	course  *series.Recorder // the job's time series
 
 	mu        sync.Mutex // guards the fields below, which the subscription's task and the ticking goroutine use
 	status    protocol.JobStatus
@@ -30,7 +30,7 @@ type progress struct {
 	since     time.Time // when the state last changed
 	workflows map[string]protocol.WorkflowState
 	lost      int           // how many of status.Degraded were printed
-	sent      uint64        // as last printed
+	sent      uint64        // the number of sent requests, as last printed
 	elapsed   time.Duration // the job's time in the last printed line
 	recent    stats.Sketch  // response times of the windows since that line
 	answers   uint64        // responses in the windows since that line

@@ -27,7 +27,8 @@ func TestAJobThatWaitsSaysWhatFor(t *testing.T) {
 	require.Equal(t, "job j1 starting\njob j1 QUEUED: waiting for datacenter dc-b\n", out.String())
 }
 
-// Everybody who reaches a gate can name a reason for a cancel. It must not control the terminals of others.
+// Anybody who can reach a gate can cancel a job with a reason of their choice. Escape sequences in that text must not
+// reach the terminals of other users.
 func TestTextOfUsersDoesNotControlTheTerminal(t *testing.T) {
 	var out, problems bytes.Buffer
 	c := NewIO(&console.Console{Out: &out, Err: &problems})

@@ -56,7 +56,8 @@ func (r *ResultsCommand) Run(c *commandIO) error {
 	if err != nil {
 		return err
 	}
-	if document, err := results.Parse(r.Job, file); err == nil { // Parse redacts. A newer format stays as it is.
+	// Parse hides secrets. A file in a newer format stays as it is.
+	if document, err := results.Parse(r.Job, file); err == nil {
 		if file, err = results.Encode(document); err != nil {
 			return err
 		}
@@ -103,6 +104,8 @@ func (f *gateFlags) fetchKept(c *commandIO, job string) (file []byte, err error)
 	return file, err
 }
 
+// keptFailure turns a gate's response that it has no such result into a message for the user. Other errors stay as they
+// are.
 func keptFailure(err error) error {
 	var refusal *rpc.RemoteError
 	if errors.Is(err, rpc.NotFound) && errors.As(err, &refusal) {
@@ -149,6 +152,7 @@ func (r *ResultsCommand) list(c *commandIO) error {
 	return nil
 }
 
+// keptText prints the list of stored results as a table.
 func keptText(c *commandIO, list []protocol.KeptResult) {
 	if len(list) == 0 {
 		c.Printf("no results\n")
@@ -180,6 +184,7 @@ type keptResult struct {
 	P99      float64   `json:"p99_ms"`
 }
 
+// keptJSON prints the list of stored results as JSON, one result on each line.
 func keptJSON(c *commandIO, list []protocol.KeptResult) error {
 	encoder := json.NewEncoder(c.Out)
 	ms := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

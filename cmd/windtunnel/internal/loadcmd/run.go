@@ -37,7 +37,7 @@ type RunCommand struct {
 	Samples string        `env:"-" help:"Write a table with a row for each request to this file." placeholder:"FILE"`
 	Connect time.Duration `help:"How long to try to submit the job without progress." default:"30s"`
 
-	// Sampled wraps an engine so that each request adds a row to the file of --samples. It is nil without that flag.
+	// sampled wraps an engine so that each request adds a row to the file of --samples. It is nil without that flag.
 	sampled func(load.Engine) load.Engine
 
 	remote.JoinFlag
@@ -229,6 +229,7 @@ func checkSockets(workflows []protocol.WorkflowSpec) error {
 	return sockets.Check(int64(atOnce), highest)
 }
 
+// check returns an error if the flags contradict each other or the job, or if the job cannot run on this machine.
 func (r *RunCommand) check(job *jobfile.Job) error {
 	for _, w := range job.Spec.Workflows {
 		if name, is := strings.CutPrefix(w.Engine, load.FunctionPrefix); is && r.Gate == "" && r.Program == "" {
@@ -305,7 +306,8 @@ func (r *RunCommand) runJob(c *commandIO, spec protocol.JobSpec, thresholds thre
 	return r.runAt(c, p, spec, thresholds, nil)
 }
 
-// runAt runs a job on the gate of p. step is nil unless the job tries one rate for --find-rate.
+// runAt runs a job on the gate of p, which has the gate's address and a client that is connected to it. step is nil
+// unless the job tries one rate for --find-rate.
 func (r *RunCommand) runAt(
 	c *commandIO, p *place, spec protocol.JobSpec, thresholds threshold.Set, step *stepView,
 ) (end ending, err error) {
@@ -342,6 +344,7 @@ func (r *RunCommand) runAt(
 	return end, err
 }
 
+// unattended returns how long the job may be without a client before the gate cancels it.
 func (r *RunCommand) unattended() time.Duration {
 	if r.Detach {
 		return 0 // a detached job is never cancelled for lack of a client that follows it

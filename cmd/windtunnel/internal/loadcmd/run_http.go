@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// httpFlags are the keys of a job file that one request often needs, under the names that curl has for them.
+// httpFlags are the flags of a load test of a single URL. They set the job file's keys that such a test often needs,
+// under the names that curl has for them.
 type httpFlags struct {
 	Expect     string `env:"-" placeholder:"200" help:"Statuses that are OK, like 200 or 2xx,404."`
 	Timeout    string `env:"-" placeholder:"10s" help:"How long to wait for its response."`

@@ -105,8 +105,8 @@ func (r oneFunction) Run() error { return r() }
 // requests.
 type dryRun struct {
 	console  *commandIO
-	job      string                // stands for the id of a job, which seeds its random values
-	values   map[string]load.Value // by "workflow.name"
+	job      string                // a random text in place of the job ID, which seeds the job's random values
+	values   map[string]load.Value // the values that responses have provided for later requests, by "workflow.name"
 	ended    map[string]bool       // workflows of which all requests were ok
 	requests int
 	failed   int

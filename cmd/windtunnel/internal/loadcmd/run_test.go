@@ -12,10 +12,11 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// --connect bounds the time, not the number of attempts.
+// A submission is repeated until a gate accepts or refuses it. Only the context, which --connect sets, ends the
+// attempts; their number is not limited.
 func TestASubmissionIsRepeatedUntilItIsDecided(t *testing.T) {
 	for name, c := range map[string]struct {
-		last  error
+		last  error // the result of the last attempt
 		tries int
 	}{
 		"accepted": {nil, 4}, "refused": {rpc.Errorf(rpc.Invalid, "no"), 4},

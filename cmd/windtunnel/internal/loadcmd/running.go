@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// plainName matches the job IDs that are safe as file names.
 var plainName = regexp.MustCompile(`^\w+$`)
 
 // runningFile returns the file in which `windtunnel run` stores the address of its embedded gate while a job runs

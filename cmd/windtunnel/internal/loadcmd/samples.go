@@ -11,7 +11,8 @@ import (
 
 func (r *RunCommand) samples() output { return output{"--samples", r.Samples} }
 
-// openSamples starts the table of single requests, if --samples is given. close returns why it could not be written.
+// openSamples starts the file that has a row for each request, if --samples is given. close returns an error if the
+// file could not be written.
 func (r *RunCommand) openSamples(c *commandIO, spec *protocol.JobSpec) (close func() error) {
 	if r.Samples == "" {
 		return func() error { return nil }

@@ -79,7 +79,7 @@ func (s *SetCommand) Run(c *commandIO) error {
 	}
 	change.Key = rand.Uint64() | 1 // an idempotency key, reused if the request is repeated for another gate
 	s.findGate()
-	var unknown doubt
+	var unknown doubt // remembers whether a failed try may still have taken effect
 	err = s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		lines, err := changeJob(ctx, core.Address(s.Gate), gateClient, change)
 		// The rate was validated above, so the gate refuses it only because the job has several workflows.
@@ -120,7 +120,7 @@ func changeJob(
 	return outcome.ChangeLines(answer.Workflows), remote.GateFailure(gate, err)
 }
 
-// controlOf returns what the buttons of a job's page do.
+// controlOf returns the handler for the buttons of a job's live web page, which pause, resume or change its load.
 func controlOf(gate core.Address, gateClient *client.Client, job string) web.Control {
 	return func(ctx context.Context, workflow, action, rate string) ([]string, error) {
 		change, err := (&SetCommand{

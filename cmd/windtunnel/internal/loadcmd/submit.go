@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
 )
 
-// submit submits the job to the gate. The --connect timeout restarts whenever the upload of a large job makes progress.
+// submit submits the job to the gate of p, through p's client. The --connect timeout restarts whenever the upload of a
+// large job makes progress.
 func (r *RunCommand) submit(c *commandIO, p *place, spec protocol.JobSpec) (protocol.Submitted, error) {
 	gate, submitter, key := p.gate, p.submitter.Client, r.Key
 	if key == "" {
@@ -123,7 +124,7 @@ func untilDecided(ctx context.Context, submit func() (protocol.Submitted, error)
 }
 
 // refuseOldGate cancels a job if its gate is from before the last release, or does not know one of the job's settings.
-// The gate would ignore the setting, and run a different load.
+// The gate would ignore the setting, and run a different load. An edition is a version of the protocol.
 func refuseOldGate(
 	ctx context.Context, gate core.Address, submitter *client.Client, submitted protocol.Submitted,
 	spec protocol.JobSpec,

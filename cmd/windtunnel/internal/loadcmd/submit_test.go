@@ -23,7 +23,7 @@ import (
 // hungGate does not respond to the first submission, and the user presses Ctrl-C meanwhile.
 type hungGate struct {
 	later              func(g *hungGate, r rpc.Responder) // responds to later submissions
-	interrupt, stopNow func()
+	interrupt, stopNow func()                             // act as the user's first and second Ctrl-C
 	serve              func() error
 
 	mu        sync.Mutex // guards the fields below

@@ -96,7 +96,8 @@ type targetProcess struct {
 	console *commandIO
 }
 
-// builtinJSON is the response of a built-in target: a login, for jobs that use values from responses.
+// builtinJSON is the response of the built-in target. It looks like the response to a login, for jobs that use values
+// from responses.
 const builtinJSON = `{"token": "builtin"}`
 
 func startTarget(c *commandIO, report output) (*targetProcess, error) {
@@ -108,7 +109,8 @@ func startTarget(c *commandIO, report output) (*targetProcess, error) {
 	if report.path != "" {
 		command.Args = append(command.Args, "--report", report.path)
 	}
-	command.Stderr = os.Stderr       // the file itself, which stays writable after this process has ended
+	// Os.Stderr is a file, not a pipe to this process, so it stays writable after this process has ended.
+	command.Stderr = os.Stderr
 	command.SysProcAttr = ownGroup() // Ctrl-C must not end the target before the requests in transit have arrived
 	stdin, err := command.StdinPipe()
 	if err != nil {

@@ -79,7 +79,8 @@ func (v *viewFlags) check() error {
 	return nil
 }
 
-// export sends the job's metrics to an OpenTelemetry collector until stop, if --otlp or the environment asks for it.
+// export sends the job's metrics to an OpenTelemetry collector until stop is called, if --otlp or the environment asks
+// for it.
 func (v *viewFlags) export(
 	c *commandIO, s *client.Session, recorder *series.Recorder, plan []results.Plan,
 ) (stop func()) {
@@ -96,7 +97,8 @@ func (v *viewFlags) export(
 	}, c.Problem).Stop
 }
 
-// openScreen shows the job in place if the output is a terminal. All other output appears above it, until close.
+// openScreen shows the job in a view that is redrawn in place, if the output is a terminal. All other output appears
+// above that view, until close is called.
 func (v *viewFlags) openScreen(c *commandIO, title string) (close func()) {
 	c.title = title
 	if v.Lines || c.Terminal == nil {

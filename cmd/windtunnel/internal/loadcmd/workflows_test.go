@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// The script .ci/open-issues opens one GitHub issue for a failure, however often it finds that failure.
+// The script .ci/open-issues opens one GitHub issue for a failure, however often it finds that failure. It needs the
+// failure's story, the report in the .txt file beside the failure file. A fake gh command records its calls.
 func TestEveryFailureHasOneIssue(t *testing.T) {
 	need.Program(t, "bash")
 	bin, folder := t.TempDir(), filepath.Join(t.TempDir(), "out")

@@ -33,7 +33,8 @@ func (f revokedFlag) read(secured bool) (*certificates.Revoked, error) {
 	return revoked, nil
 }
 
-// host returns what a node in its own process needs, and a function that closes its log of decisions.
+// host returns the logger and the TLS settings for a gate, manager or worker that runs as its own process, and a
+// function that closes the node's log of decisions. member obtains the node's certificate.
 func (n *nodeFlags) host(
 	c *remote.Process, config certificates.Config, member func(certificates.Config) (*certificates.Member, error),
 ) (cluster.Host, func(), error) {
@@ -99,7 +100,7 @@ func (w *WorkerCommand) host(c *remote.Process) (cluster.Host, func(), error) {
 	})
 }
 
-// TokenCommand prints a token.
+// TokenCommand prints a token with which a node joins a cluster and gets its certificate.
 type TokenCommand struct {
 	Role      string        `arg:"" help:"Of the nodes that join with it: manager, worker or client."`
 	Name      string        `arg:"" optional:"" help:"In their certificates. Jobs belong to that of their client."`
@@ -108,7 +109,7 @@ type TokenCommand struct {
 	Out       string        `help:"Write it to this file, which only you may read." placeholder:"FILE"`
 }
 
-// Validate checks what the token is for. kong calls it before it reports missing flags.
+// Validate checks the role, the name and the lifetime of the token. kong calls it before it reports missing flags.
 func (t *TokenCommand) Validate() error {
 	if t.Role == "" {
 		return nil // kong reports that the role is missing

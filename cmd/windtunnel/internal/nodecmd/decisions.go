@@ -30,6 +30,7 @@ type refusals struct {
 	last map[[sha256.Size]byte]*refusal // by a hash of the text, which an untrusted peer can make long
 }
 
+// refusal counts the occurrences of one refusal or other warning.
 type refusal struct {
 	at      time.Time // when the warning was first logged in this interval
 	logged  int       // times logged in this interval
@@ -153,7 +154,7 @@ func queueDecisions(file io.Writer, log *slog.Logger) (_ slog.Handler, flush fun
 	}), nil), queue.Flush
 }
 
-// decisionFile logs the first of several failed writes in a row.
+// decisionFile writes to the file of decisions, and logs the first of several failed writes in a row.
 type decisionFile struct {
 	file    io.Writer
 	log     *slog.Logger

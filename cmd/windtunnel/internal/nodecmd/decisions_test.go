@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// A decision is the log record of an authorization: a node has allowed or refused a request.
 func TestDecisionsHaveTheirOwnLogAndRepeatedRefusalsAreOmitted(t *testing.T) {
 	var normal, decisions bytes.Buffer
 	handler := decisionHandler{

@@ -21,7 +21,7 @@ type ledgerFlags struct {
 	Lease  time.Duration `help:"With --ledger: how long the leading gate may be silent." default:"10s"`
 }
 
-// check returns an error if the flag is no address of etcd.
+// check returns an error if --ledger is set, but is not a valid etcd URL.
 func (f *ledgerFlags) check() error {
 	if f.Ledger == "" {
 		return nil

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/storage/etcd"
 )
 
-// LedgerCommand works on what a gate has stored.
+// LedgerCommand is `windtunnel ledger`, which inspects and maintains the jobs that a gate has stored.
 type LedgerCommand struct {
 	Words []string `arg:"" name:"action" help:"inspect, verify, compact or drop-unfinished DIR; backup DIR FILE."`
 }

@@ -63,7 +63,7 @@ func (d dataFlag) open() (kept ledger.Ledger, closeLedger func(), err error) {
 	return file, func() { _ = file.Close() }, nil // every commit is synced already
 }
 
-// report prints how many jobs a gate has found.
+// report prints how many jobs a gate has found in the directory.
 func (d dataFlag) report(c *remote.Process, jobs []gate.JobReport) {
 	if d.Data == "" || len(jobs) == 0 {
 		return
@@ -177,7 +177,7 @@ type ManagerCommand struct {
 	silence
 }
 
-// silence configures how long a worker may be silent.
+// silence has the flags that say how long a worker may miss heartbeats before it counts as lost.
 type silence struct {
 	Heartbeat time.Duration `help:"Time between heartbeats." default:"1s"`
 	Dead      time.Duration `help:"A worker without an acknowledged heartbeat for this long is lost." default:"10s"`
@@ -329,7 +329,8 @@ func (u *UpCommand) Run(c *remote.Process) error {
 	return stopping(c, u.StopWithin, group.Stop)
 }
 
-// serve waits until the node ends or its shutdown is requested. gate is its address, if it is a gate.
+// serve waits until the node ends or its shutdown is requested. The parameter gate is the node's address if the node is
+// a gate, and otherwise empty.
 func serve(c *remote.Process, n *cluster.Node, flags *nodeFlags, gate core.Address) error {
 	stopWeb, err := flags.webFlag.serve(c, gate, n)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAGateThatListensEverywhereIsNamedByItsMachine(t *testing.T) {
+func TestAGateOnAllInterfacesUsesItsHostNameAsItsAddress(t *testing.T) {
 	t.Parallel()
 	machine, err := os.Hostname()
 	require.NoError(t, err)
@@ -19,7 +19,7 @@ func TestAGateThatListensEverywhereIsNamedByItsMachine(t *testing.T) {
 	}
 }
 
-func TestANodeListensBeyondLoopbackOnlyWithACertificateOrTheFlag(t *testing.T) {
+func TestListeningBeyondLoopbackNeedsACertificateOrTheInsecureFlag(t *testing.T) {
 	t.Parallel()
 	for _, listen := range []string{"127.0.0.1:7400", "[::1]:7400", "localhost:7400"} {
 		require.NoError(t, exposureFlags{}.checkListen(listen, false))
@@ -31,6 +31,8 @@ func TestANodeListensBeyondLoopbackOnlyWithACertificateOrTheFlag(t *testing.T) {
 	}
 }
 
+// Without --open-pages, a gate's web pages need no login only if the gate has no certificate, and everybody who reaches
+// the pages also reaches the gate's own port.
 func TestPagesAreNoMoreOpenThanTheGate(t *testing.T) {
 	t.Parallel()
 	const local, public = "127.0.0.1:7400", "0.0.0.0:7400"

@@ -20,7 +20,7 @@ type clientFlags struct {
 
 func (f clientFlags) isSet() bool { return f != clientFlags{SharedJobs: "none"} }
 
-// apply sets what clients may do. The policy is nil without --policy.
+// apply sets in config what clients may do. It returns the policy file, or nil without --policy.
 func (f clientFlags) apply(config *gate.Config) (*livefile.File[*policy.Policy], error) {
 	sharing, known := map[string]gate.Sharing{
 		"none": gate.ShareNothing, "look": gate.ShareLook, "cancel": gate.ShareCancel,
@@ -46,7 +46,7 @@ func (f clientFlags) apply(config *gate.Config) (*livefile.File[*policy.Policy],
 	return file, nil
 }
 
-// livePolicy is the policy as the file says at the moment.
+// livePolicy is a gate.Policy that follows the current content of the policy file.
 type livePolicy struct {
 	file *livefile.File[*policy.Policy]
 }
@@ -54,7 +54,7 @@ type livePolicy struct {
 // Rights implements gate.Policy.
 func (p livePolicy) Rights(client string) gate.Rights { return p.file.Value().Rights(client) }
 
-// GroupRights is the optional method of gate.Policy.
+// GroupRights returns the rights of a team, and whether the team is known. It is an optional method of gate.Policy.
 func (p livePolicy) GroupRights(team string) (gate.Rights, bool) {
 	return p.file.Value().TeamRights(team)
 }

@@ -34,11 +34,12 @@ func (f resultsFlags) open(log *slog.Logger) (*keptResults, error) {
 // keptResults is the archive of a gate, whose list includes the jobs that have just ended.
 type keptResults struct {
 	*archive.Archive
-	// Asks keepResults to store the due results now; it closes the inner channel when it is done.
+	// rounds asks keepResults to store the results of ended jobs now. keepResults closes the inner channel when it is
+	// done.
 	rounds chan chan struct{}
 }
 
-// List implements gate.Results. It waits for at most keepInterval until the due results are stored.
+// List implements gate.Results. It first waits, for at most keepInterval, until the results of ended jobs are stored.
 func (k *keptResults) List() []protocol.KeptResult {
 	done, timeout := make(chan struct{}), time.After(keepInterval)
 	select {
@@ -70,6 +71,7 @@ type keeping struct {
 }
 
 const (
+	// keepInterval is the time between two rounds of storing results.
 	keepInterval = 2 * time.Second
 	// A result is read again while something is missing in it: late measurements may arrive.
 	keepAgainAfter = 20 * time.Second

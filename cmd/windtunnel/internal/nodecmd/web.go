@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
-// webFlag is the flag of nodes that can be looked at in a browser, and by Prometheus.
+// webFlag is the flag --web, with which a node serves metrics for Prometheus, and a gate also serves web pages about
+// its jobs.
 type webFlag struct {
 	Web string `help:"Serve /metrics for Prometheus here, and a gate's jobs: PORT or HOST:PORT." placeholder:"ADDR"`
 

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
-// closedPages says why a gate shows no pages, and how to open them.
+// closedPages says why a gate shows no web pages, and how to open them.
 const closedPages = "the pages of jobs are closed: add logins to the gate's --policy (docs/operating/security.md), " +
 	"or start it with --open-pages to show all jobs to everybody"
 

@@ -26,7 +26,7 @@ import (
 func passwordOf(client string) string { return "the long password of " + client }
 
 // policyWithLogins returns a policy with ann and sam in the team shop, and eva and tom in the team ads. root is an
-// operator.
+// operator. Only the given clients have a login.
 func policyWithLogins(t *testing.T, clients ...string) *policy.Policy {
 	text := []byte("operators: root\nteams: {shop: {clients: [ann, sam]}, ads: {clients: [eva, tom]}}\nlogins:\n")
 	for _, client := range clients {
@@ -88,7 +88,7 @@ func TestWithLoginsATeamSeesOnlyItsOwnPages(t *testing.T) {
 }
 
 // A policy that loses its logins while the gate runs must not open the pages.
-func TestClosedPagesLeaveTheMetrics(t *testing.T) {
+func TestWithoutLoginsPagesAreForbiddenButMetricsAreServed(t *testing.T) {
 	closed := access{policy: func() *policy.Logins { return nil }}
 	page, metrics := httptest.NewRecorder(), httptest.NewRecorder()
 	show := func(http.ResponseWriter, *http.Request, string) { t.Error("shown") }

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 )
 
-// CertificateFlags name a certificate that somebody else has issued.
+// CertificateFlags name the files of a certificate that was issued outside of windtunnel, as an alternative to --join.
 type CertificateFlags struct {
 	TLSCert string `name:"tls-cert" help:"This node's certificate, PEM." placeholder:"FILE"`
 	TLSKey  string `name:"tls-key" help:"Its private key, PEM." placeholder:"FILE"`
@@ -73,7 +73,8 @@ func (f CertificateFlags) Member(ctx context.Context, config certificates.Config
 	return m, nil
 }
 
-// Use secures the connections of this process with a member's certificate, if there is a member, and renews it.
+// Use secures the connections of this process with m's certificate, and keeps renewing the certificate. It does nothing
+// if m is nil.
 func (c *Process) Use(m *certificates.Member) {
 	if m != nil {
 		c.Member, c.TLS = m, m.TLS()
@@ -81,7 +82,8 @@ func (c *Process) Use(m *certificates.Member) {
 	}
 }
 
-// ConnectSecurely prepares connections to a gate by a client's flags.
+// ConnectSecurely gets the certificate for a client's connections to a gate, from the --join or --tls-* flags. It does
+// nothing if the process already uses TLS.
 func (c *Process) ConnectSecurely(gate string, join JoinFlag, files CertificateFlags) error {
 	if c.TLS != nil {
 		return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 )
 
+// In a join, a process shows a token to the gate, and gets a certificate.
 func TestAJoinEndsAtAnInterruptOrAtItsTimeout(t *testing.T) {
 	authority, err := certificates.CreateAuthority(filepath.Join(t.TempDir(), "authority"), time.Now)
 	require.NoError(t, err)

@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// sentence is an error as one sentence for the user. It wraps the original, whose text names every layer that it
-// passed.
+// sentence is an error as one sentence for the user. It wraps the original error, whose text names every layer that the
+// error has passed through.
 type sentence struct {
 	text string
 	err  error

@@ -15,7 +15,7 @@ func TestAFailureOfOneGateNamesOnlyThatGate(t *testing.T) {
 	unreachable := &core.UnreachableError{Address: "b:1", Reason: "no response in time"}
 	for _, c := range []struct {
 		cause        error
-		one, several string
+		one, several string // the expected messages with one gate address, and with several
 	}{
 		{unreachable, "no gate at b:1: no response in time", none + " (no gate at b:1: no response in time)"},
 		{context.DeadlineExceeded, "no response from the gate at b:1", none + " (no response from the gate at b:1)"},

@@ -89,8 +89,8 @@ func StopSoon(stop func(context.Context) error) {
 	_ = stop(ctx)
 }
 
-// Logger returns the logger for the nodes of a command that shows a job: errors go to the error output, the rest
-// only with --logs.
+// Logger returns the logger for the nodes of a command that shows a job. It writes errors to the error output, and
+// other messages only if all is set, which the flag --logs does.
 func (c *Process) Logger(all bool) *slog.Logger {
 	level := slog.LevelError
 	if all {

@@ -36,7 +36,7 @@ func (*AcceptCommand) Help() string {
 		"its runs out. To take it back, remove its line.\n\n" + acceptLimit + "\n"
 }
 
-// acceptLimit says what accepting a failure costs.
+// acceptLimit warns the user that an accepted failure can hide a new bug.
 const acceptLimit = "An accepted failure hides a new bug whose message differs only in values that have varied, " +
 	"or that were not measured. A search lists such messages below ACCEPTED."
 

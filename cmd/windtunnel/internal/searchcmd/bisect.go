@@ -61,7 +61,7 @@ func (b *BisectCommand) Run(c *console.Console) error {
 	return nil
 }
 
-// BisectStepCommand is what git bisect run calls for BisectCommand.
+// BisectStepCommand tests one commit. BisectCommand passes it to `git bisect run`.
 type BisectStepCommand struct {
 	Folder string `arg:"" help:"The temporary folder of the bisection."`
 	Search int    `arg:"" help:"The number of the search."`

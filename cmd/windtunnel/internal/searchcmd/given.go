@@ -17,8 +17,8 @@ func isGiven(parsed *kong.Context, flag string) bool {
 }
 
 // AfterApply relaxes the default limits: without --shrink, shrinking may exceed its time to make its minimum number of
-// runs. Without --seeds, only --for limits the runs of --flaky. Without --for, an ordinary search may take as long
-// as go test.
+// runs. Without --seeds, only --for limits the runs of --flaky. Without --for, an ordinary search may last until the
+// timeout of go test.
 func (t *TestCommand) AfterApply(parsed *kong.Context) error {
 	t.overtime = !isGiven(parsed, "shrink")
 	if !isGiven(parsed, "for") && t.Flaky == "" && !t.Types {

@@ -10,7 +10,7 @@ type inPlaceFlag struct {
 	InPlace bool `help:"Let tests write anywhere. A crash can then destroy files: use a throwaway checkout."`
 }
 
-// tree returns what limits the writes of the command's tests.
+// tree returns the source tree for the command's tests, which limits where they may write unless --in-place is set.
 func (f inPlaceFlag) tree(c *console.Console) *sourcetree.Tree {
 	return &sourcetree.Tree{InPlace: f.InPlace, Warn: c.Problem}
 }

@@ -43,6 +43,7 @@ func breaks(name string, messages ...string) explore.Scenario {
 	}}
 }
 
+// The failure messages of two different bugs.
 const (
 	twice = "job %s was counted twice"
 	lost  = "job %s was <lost>"
@@ -95,7 +96,7 @@ func statuses(m shards.Merged) map[string]shards.Status {
 	return all
 }
 
-func TestOneBugIsOneFindingAndTwoAreTwo(t *testing.T) {
+func TestMergeReportsOneFindingForEachBug(t *testing.T) {
 	m := MergeCommand{Out: filepath.Join(t.TempDir(), "merged")}
 	m.Summary, m.JUnit = filepath.Join(t.TempDir(), "summary.md"), filepath.Join(t.TempDir(), "junit.xml")
 	m.Folders = night(t, m.Out, 5, "123", breaks("a", twice, lost), breaks("b", twice), breaks("good"))
@@ -174,7 +175,7 @@ func fixed(s explore.Scenario) explore.Scenario {
 	}}
 }
 
-func TestAShardThatKeepsItsFolderShowsThatAFindingIsGone(t *testing.T) {
+func TestAFixedFindingIsGoneIfTheShardStartsFromItsOwnFolder(t *testing.T) {
 	m := MergeCommand{Out: t.TempDir()}
 	m.Folders = night(t, m.Out, 1, "1", breaks("a", twice))
 	own := m.Folders[0]
@@ -205,7 +206,7 @@ func TestAMergeDoesNotPassWithoutAllShards(t *testing.T) {
 	third := textOf(t, good[2], "record/search.json")
 	edited := func(old, by string) string { return with(strings.Replace(third, old, by, 1)) }
 	for _, c := range []struct {
-		third string
+		third string // the folder that is passed as the third shard
 		code  int
 		want  string
 	}{

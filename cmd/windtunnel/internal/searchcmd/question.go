@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// recheckFlags has the flags of the commands that look for a recorded failure in other code.
+// recheckFlags has the flags of the commands that search another version of the code for a recorded failure.
 type recheckFlags struct {
 	Tags     string `help:"Build tags, as for go test." placeholder:"TAGS"`
 	Parallel int    `help:"Number of runs at a time; 0 for one per core." default:"0"`
@@ -34,7 +34,7 @@ func (f recheckFlags) question(ctx context.Context, path string) (recheck.Questi
 	switch err := cmp.Or(err, f.validateServers(false), f.export(ctx)); {
 	case err != nil:
 		return q, err
-	case failure.suite != nil:
+	case failure.suite != nil: // the failure of an ordinary test, not of a simulation
 		// If the package is missing, the build reports that later.
 		if home, unknown := accept.Home(ctx, failure.Kept, ""); unknown == nil {
 			q.Accepted, err = accept.OfTest(home, q.File.Scenario)

@@ -26,9 +26,9 @@ import (
 type resolved struct {
 	findings.Kept
 	suite    search.Suite        // builds and runs an ordinary test; nil for a simulation
-	scenario *scenarios.Scenario // nil unless this program has the code of the simulation
-	// location and test name the package and the test that run a simulation from its source. Each is empty if it is not
-	// known. If source is not empty, the package gets it as a further file, which has that test.
+	scenario *scenarios.Scenario // nil unless the scenario is built into this command
+	// location and test name the package and the test that run a simulation under go test. Each is empty if it is not
+	// known. If source is not empty, it is the text of a file that defines the test, and must be added to the package.
 	location, test, source string
 }
 

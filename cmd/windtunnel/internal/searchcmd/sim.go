@@ -47,8 +47,8 @@ type SimCommand struct {
 	simMeasures
 	simReports
 
-	around        *incidentSearch
-	minShrinkRuns int // see findings.Pipeline
+	around        *incidentSearch // the search around a real job's incident; nil without --incident
+	minShrinkRuns int             // see findings.Pipeline
 }
 
 // Help returns what --help prints besides the flags.
@@ -163,8 +163,8 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 	return search, nil
 }
 
-// play replays the kept failures, runs the campaign and reports both. demands has the coverage that each scenario
-// requires.
+// play replays the failure files that are already in --out, runs the campaign and reports both. demands has the
+// coverage that each scenario requires.
 func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands map[string]explore.Demands) error {
 	selection := slices.Concat(slices.Sorted(slices.Values(s.Scenarios)), []string{"--strategy", search.Strategy.Name})
 	recorder, err := shards.Begin(s.Out,
@@ -172,6 +172,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
+	// quiet tracks for how many runs each scenario has shown nothing new; see --until-quiet.
 	quiet, coverage := campaign.NewQuiet(search.Scenarios, s.UntilQuiet), campaign.Covered(s.Out)
 	recorder.OnSave(coverage.Save)
 	recorder.Add(shards.Demanded(demands, s.rareBranches()))

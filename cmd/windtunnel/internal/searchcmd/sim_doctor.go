@@ -44,6 +44,8 @@ func (d *DoctorCommand) Run(c *console.Console) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
+	// The doctor starts this command again for the runs in other processes. Such a child process only serves that
+	// request.
 	request, is, err := explore.RerunRequested()
 	if is && err == nil {
 		err = request.Serve(check.Scenario(chosen[0].ID, chosen[0].Play).Body)

@@ -26,8 +26,8 @@ type simFailures struct {
 	c         *console.Console
 	pipeline  findings.Pipeline
 	recorder  *shards.Recorder
-	announced []*findings.Cause
-	replays   account.Account
+	announced []*findings.Cause // the findings that were printed while the campaign ran
+	replays   account.Account   // the counts of the replays of stored failure files
 }
 
 func (s *SimCommand) newFailures(c *console.Console, recorder *shards.Recorder) *simFailures {
@@ -139,7 +139,7 @@ func (s *simFailures) finish(body explore.Body, report explore.Report) (all []ca
 	return all
 }
 
-// print prints and returns the report of a cause. It writes the report and the page beside the failure file.
+// print prints and returns the report of a cause. It writes the report and an HTML page beside the failure file.
 func (s *simFailures) print(c *findings.Cause) (text string) {
 	scenario, failure := c.File.Scenario, c.Story.Outcome.Failure
 	switch {

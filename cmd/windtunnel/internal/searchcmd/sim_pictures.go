@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
-// pictures are the flags that ask for a diagram or an exported trace of a run.
+// pictures has the flags that ask for files that show a run. Each file is a "picture": an HTML diagram, or an exported
+// trace.
 type pictures struct {
 	Trace  string   `help:"Write a space-time diagram of the failure, as one HTML page." placeholder:"FILE.html"`
 	Export []string `help:"Export as chrome, shiviz, jsonl or porcupine." placeholder:"FORMAT=FILE" sep:"none"`
@@ -43,7 +44,7 @@ func draw(all []findings.Picture, f findings.Failure) error {
 	return errors.Join(problems...)
 }
 
-// drawBeside writes the page of a failure next to its file and prints its path.
+// drawBeside writes the HTML report of a failure next to its failure file, and prints the report's path.
 func drawBeside(c *console.Console, f findings.Failure) {
 	page, err := f.WritePage()
 	if err != nil {

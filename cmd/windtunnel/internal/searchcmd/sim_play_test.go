@@ -37,6 +37,7 @@ func lateBy(name string, fail func(r *check.Run, by time.Duration)) explore.Scen
 	})
 }
 
+// fails and holds are arguments for lateBy: with fails a late run fails, and with holds every run passes.
 func fails(r *check.Run, by time.Duration) { r.Fatalf("late by %v", by) }
 
 func holds(*check.Run, time.Duration) {}
@@ -89,7 +90,8 @@ func TestCampaignReportsACauseOnceAndContinues(t *testing.T) {
 	require.Contains(t, problems, string(text))
 }
 
-// A campaign may run for days, and be killed.
+// A campaign may run for days, and be killed. The folder killed gets a copy of the failure file as it is in the middle
+// of the campaign, and a second campaign resumes from that copy.
 func TestNewFailureIsReportedAndStoredWhileTheCampaignRuns(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute, simReports: simReports{GitHub: true}}
 	killed := t.TempDir()

@@ -23,7 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// replaySimtest replays a failure of a test with package simtest, by the go command.
+// replaySimtest runs go test to replay the failure of a test that uses package simtest.
 func (r *ReplayCommand) replaySimtest(c *console.Console, failure resolved) error {
 	if failure.test == "" {
 		return exitcode.With(exitcode.Usage, failure.unknownScenario())
@@ -65,7 +65,8 @@ func (r *ReplayCommand) replaySimtest(c *console.Console, failure resolved) erro
 	return nil
 }
 
-// isUnfollowed reports whether a file of -sim.report says that a replay has no verdict.
+// isUnfollowed reports whether a file of -sim.report says that a replay has passed, but has diverged from the recorded
+// run, and so has no verdict.
 func isUnfollowed(report string) bool {
 	var line struct{ Unfollowed bool }
 	text, _ := os.ReadFile(report) // A test that has not come to its replay writes no report.
@@ -97,10 +98,11 @@ func (r *ReplayCommand) replayTest(c *console.Console, failure resolved) error {
 // errUnfollowed means that a replay has passed, but has diverged from the recorded run.
 var errUnfollowed = errors.New("the replay has no verdict; to confirm a fix, use windtunnel verify")
 
-// replayDoubt is called when a replay has not reproduced its failure. It returns an error if the replay is
-// inconclusive, for example because the test skipped itself, and nil if the replay counts as a pass.
+// replayDoubt is called when a replay has not reproduced its failure. aside has the runs that were set aside. It
+// returns an error if the replay is inconclusive, for example because the test skipped itself, and nil if the replay
+// counts as a pass.
 func replayDoubt(aside account.Account) error {
-	// Ignore failures of nearby schedules: a replay checks only for its own failure.
+	// Other failures beside the replay cast no doubt on it: a replay checks only for its own failure.
 	doubt := aside.Confirm(account.NearReplay).Doubts()
 	if aside.Count(account.Skipped) > 0 {
 		doubt = "the test skips itself"
@@ -110,8 +112,8 @@ func replayDoubt(aside account.Account) error {
 	return errors.New("the replay has no verdict: " + doubt)
 }
 
-// simtestArgs returns the arguments of the go command that replays a failure of a test with package simtest: only the
-// test's own program has its code.
+// simtestArgs returns the arguments of the go command that replays the failure of a test that uses package simtest. The
+// go command is needed because only the test binary has the code of the scenario.
 func (r *ReplayCommand) simtestArgs(location, test string) []string {
 	absolute := func(path string) string { // a test runs in the folder of its package
 		if full, err := filepath.Abs(path); err == nil {

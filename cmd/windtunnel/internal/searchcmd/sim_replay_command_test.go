@@ -45,6 +45,7 @@ func TestAStoppedTestShowsWhereItsGoroutinesAre(t *testing.T) {
 	}
 }
 
+// A replay that was set aside is a pass if only a nearby schedule has failed (NearReplay), and otherwise an error.
 func TestAReplayThatSkipsOrMayHaveFailedIsNoPass(t *testing.T) {
 	require.NoError(t, replayDoubt(account.OfAside(account.NearReplay, 1)))
 	require.ErrorContains(t, replayDoubt(account.OfAside(account.Skipped, 1)), "skips itself")

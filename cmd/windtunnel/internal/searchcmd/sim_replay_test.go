@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// lateReader fails when its one task is more than a millisecond late at +1s.
+// lateReader is a scenario whose only task sleeps until 1 s of virtual time. It fails if the task wakes more than a
+// millisecond late.
 func lateReader(r *check.Run) {
 	w := r.World(sim.Config{})
 	w.Workload(w.AddNode("n1", func(core.Env) {}), "read", func(env core.Env) {
@@ -57,7 +58,7 @@ func TestCampaignWritesAndPrintsTheShrunkFailure(t *testing.T) {
 }
 
 // A replay with --break exits with a failure only if the run fails before it reaches the breakpoint.
-func TestStoppedReplayFailsOnlyWhenItFailedBefore(t *testing.T) {
+func TestAReplayWithABreakpointFailsOnlyBeforeTheBreakpoint(t *testing.T) {
 	file := explore.File{Scenario: "late", Choices: explore.Choices{"stall n1#0/read 1": 3}}
 	stop := func(text string) (out bytes.Buffer, code int) {
 		c := &console.Console{Ctx: context.Background(), Out: &out, Err: &out}

@@ -22,7 +22,7 @@ type simReports struct {
 	GitHub  bool   `name:"github" help:"Also print failures as GitHub annotations."`
 }
 
-// writable returns an error if the reports, or the failure files of a folder, certainly cannot be written.
+// writable returns an error if the reports, or failure files in the folder failures, certainly cannot be written.
 func (r simReports) writable(failures string) error {
 	folder := failures
 	for parent := filepath.Dir(folder); parent != folder; parent = filepath.Dir(folder) {
@@ -68,7 +68,7 @@ func (s *SimCommand) explainDivergence(d *explore.Divergence) error {
 		d.Scenario, d, d.Scenario, d.Seed, s.Strategy)
 }
 
-// report prints what could not be decided, what the campaign covered, and writes the reports.
+// report prints what could not be decided and what the campaign has covered, and then writes the reports.
 func (s *SimCommand) report(c *console.Console, result campaign.Result) error {
 	for _, scenario := range result.Scenarios {
 		if scenario.Diverged != nil {

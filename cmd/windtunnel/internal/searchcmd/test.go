@@ -60,8 +60,8 @@ type TestCommand struct {
 	simReports
 
 	suite    search.Suite  // set by RacesCommand; Go tests otherwise
-	overtime bool          // see search.Config
-	maxFor   time.Duration // see search.Config
+	overtime bool          // see search.Config.Overtime
+	maxFor   time.Duration // see search.Config.MaxFor
 }
 
 // Help returns what --help prints besides the flags.
@@ -185,7 +185,8 @@ func withOutput(config search.Config, c *console.Console) search.Config {
 	return config
 }
 
-// finish writes the reports and returns the error for the exit code. failed is why the search could not run.
+// finish writes the reports and returns the error for the exit code. failed is why the search could not run, and
+// unwritten is why some of its output could not be written.
 func (t *TestCommand) finish(c *console.Console, result search.Result, failed, unwritten error) error {
 	interrupted, found := c.Ctx.Err() != nil, result.Failed()
 	if failed != nil && !interrupted { // include the error in the reports

@@ -45,14 +45,14 @@ type Accounting struct {
 	config    Config
 	job       string
 	collector *stats.Collector
-	openings  openings
-	losses    losses
-	measured  *measured.Totals // nil unless Measure was called; other tasks read Totals.measured
+	openings  openings         // the attempts that were opened
+	losses    losses           // the attempts that were closed, because their worker was lost
+	measured  *measured.Totals // the totals after the warm-up; nil unless Measure was called
 	clock     windowClock
-	offsets   []jobclock.Offset
-	pushedAt  stats.Time // time of the last periodic push
-	due       bool       // windows have closed since pushedAt
-	held      int        // number of withheld windows, as last noted in a fact.PushHeld
+	offsets   []jobclock.Offset // the workers whose clocks differ notably from the job's clock
+	pushedAt  stats.Time        // time of the last periodic push
+	due       bool              // windows have closed since pushedAt
+	held      int               // number of withheld windows, as last noted in a fact.PushHeld
 }
 
 // New returns the accounting of a job without attempts. Errors match stats.ErrInvalid.
@@ -74,7 +74,7 @@ func (a *Accounting) setMeasured(totals *measured.Totals) {
 	a.Totals.measured.Store(totals)
 }
 
-// Fields visits fields 17 to 21 of a job's stored state.
+// Fields encodes or decodes fields 17 to 21 of a job's stored state.
 func (a *Accounting) Fields(c *wire.Coder) {
 	merges, collector := a.Totals.merges(a.Totals.shared.Snapshot()), []byte(nil)
 	if len(a.openings) > 0 { // before the first attempt, the collector is empty and only its clock changes
@@ -96,8 +96,8 @@ func (a *Accounting) Fields(c *wire.Coder) {
 	restored.Publish(&a.Totals.shared)
 }
 
-// LaterFields visits fields 25 to 27 of a job's stored state. A ledger without these fields lacks the totals after the
-// warm-up.
+// LaterFields encodes or decodes fields 25 to 27 of a job's stored state. A ledger without these fields lacks the
+// totals after the warm-up.
 func (a *Accounting) LaterFields(c *wire.Coder) {
 	totals := a.measured
 	wire.Optional(c, 25, &totals)

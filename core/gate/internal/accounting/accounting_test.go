@@ -31,9 +31,10 @@ func streamIn(datacenter string) stats.Stream {
 // rig is the accounting of a job with one open attempt, in datacenter dc.
 type rig struct {
 	*Accounting
-	seen roletest.Recorder
+	seen roletest.Recorder // records the facts and the log
 }
 
+// newRig returns a rig in which the named rare branches are taken.
 func newRig(t *testing.T, rare ...string) *rig {
 	b := &rig{seen: roletest.Recorder{Taken: rare}}
 	config := Config{
@@ -61,6 +62,7 @@ func (b *rig) apply(now stats.Time, entries ...stats.Entry) []protocol.Mark {
 	return b.Apply([]Report{{source, entries}}, 1, now)
 }
 
+// pushClosed pushes the windows that are closed at start plus after, and returns when the next push is due.
 func (b *rig) pushClosed(t *testing.T, after time.Duration, level backpressure.Level) (next stats.Time) {
 	next, err := b.PushClosed(start.Add(after), level, func() *protocol.JobStatus { return &protocol.JobStatus{} })
 	require.NoError(t, err)
@@ -102,6 +104,7 @@ func TestOnlyTheFirstMarksMayBeWithheld(t *testing.T) {
 }
 
 func TestAWindowClosesEarlyOnlyWhenAllLiveDatacentersHaveCompletedIt(t *testing.T) {
+	// The cases are the two ways in which a second datacenter, "far", becomes live.
 	for name, hear := range map[string]func(b *rig){
 		"it has an attempt opened": func(b *rig) { require.NoError(t, b.Open(streamIn("far"), shard, start, 0)) },
 		"it relays":                func(b *rig) { b.Heard("far", start) },
@@ -245,8 +248,8 @@ func TestOnlyNewCountsOfAClosedAttemptChangeTheAccounting(t *testing.T) {
 	require.Len(t, roletest.Facts[fact.RefusedCounted](&b.seen), 2)
 }
 
-// The bound on a lost worker's requests, if computed from time alone, has a safety margin. The margin overlaps the part
-// of the plan that the successor has run, and must not be counted twice.
+// The upper bound on the requests that a lost worker may have sent, if computed from time alone, has a safety margin.
+// The margin overlaps the part of the plan that the successor has run, and must not be counted twice.
 func TestTheBoundsOfTwoLossesAddUpToTheBoundOfTheirShard(t *testing.T) {
 	b, stream := newRig(t), streamIn("dc")
 	for _, at := range []time.Duration{20 * time.Second, 45 * time.Second} {
@@ -265,6 +268,8 @@ func TestTheBoundsOfTwoLossesAddUpToTheBoundOfTheirShard(t *testing.T) {
 
 func TestASuccessorBeginsAfterWhatAFastWorkerHasCounted(t *testing.T) {
 	now := start.Add(20 * time.Second)
+	// The keys are the arrivals that the worker has counted, and the values are the successor's first arrival. By the
+	// gate's clock, 200 arrivals were due.
 	for counted, first := range map[uint64]uint64{150: 200, 200: 200, 201: 201, 209: 209} {
 		b := newRig(t)
 		_, _, err := b.Close(streamIn("dc"), source, now, 0, "left")

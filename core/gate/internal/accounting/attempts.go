@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// opening records when and where in its plan an attempt was opened. An attempt is one worker's run of its part of a
-// workflow, its shard. The attempt cannot have started earlier, so this bounds how many requests its worker may have
-// sent if the worker is lost.
+// opening records when and where in its plan an attempt was opened. An attempt is one worker's run of a shard, a part
+// of a workflow. The attempt cannot have started before it was opened, so this bounds how many requests its worker may
+// have sent if the worker is lost.
 type opening struct {
 	stream stats.Stream
 	plan   load.Plan
@@ -119,7 +119,7 @@ func (a *Accounting) recordBegin(e *stats.Entry) {
 	}
 }
 
-// CatchUp records that at least elapsed of an opened attempt's plan has passed by now.
+// CatchUp records that an opened attempt has advanced at least as far as elapsed in its plan by now.
 func (a *Accounting) CatchUp(stream stats.Stream, now stats.Time, elapsed time.Duration) {
 	if i, found := a.openings.search(stream); found {
 		o := &a.openings[i]
@@ -128,7 +128,7 @@ func (a *Accounting) CatchUp(stream stats.Stream, now stats.Time, elapsed time.D
 }
 
 // Postpone adds d to the opening time of each attempt that was opened no later than until. No opening time moves past
-// now.
+// now. It is used when the workers' clock turns out to be behind the job's clock.
 func (a *Accounting) Postpone(until stats.Time, d time.Duration, now stats.Time) {
 	for i := range a.openings {
 		if o := &a.openings[i]; o.at <= until {
@@ -194,7 +194,8 @@ func (a *Accounting) Close(
 	return closing, !closing.Final, nil
 }
 
-// Answer records the total counts of a closed attempt's worker, and reports whether they change the accounting.
+// Answer records the statement (the total counts) that the worker of a closed attempt has sent afterwards, and reports
+// whether it changes the accounting.
 func (a *Accounting) Answer(answer stats.Statement, source stats.Source) (changed bool, err error) {
 	before := a.Of(answer.Stream)
 	if err := a.collector.Answer(answer, source); err != nil {

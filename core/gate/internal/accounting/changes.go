@@ -16,7 +16,7 @@ func (a *Accounting) Change(workflow string, changes []load.Change) {
 	}
 }
 
-// follow records which plan changes a worker follows, as an applied entry of that worker reports.
+// follow records how many plan changes a worker has confirmed, as reported in an entry that the gate has counted.
 func (a *Accounting) follow(e *stats.Entry) {
 	if e.Followed.Changes == 0 {
 		return
@@ -45,9 +45,10 @@ func (a *Accounting) Ahead(stream stats.Stream) (sum uint64) {
 	return sum
 }
 
-// Replan corrects the planned arrivals of a shard whose plan was changed, given its last attempt. Arrivals under an
-// outdated plan count as planned, whether a lost or silent worker may have sent them or its successor has counted them.
-// Otherwise the result would understate how many arrivals are unknown.
+// Replan corrects the planned arrivals of a shard whose plan was changed, given its last attempt. A worker that missed
+// a change has kept to the outdated plan. Its extra arrivals count as planned too: the arrivals that a lost or silent
+// worker may have sent, and the arrivals that its successor has counted. Otherwise the result would understate how many
+// arrivals are unknown.
 func (a *Accounting) Replan(p *stats.Plan, last stats.Stream) {
 	o, account := a.openings.of(last), a.Of(last)
 	if !o.plan.Changed() || o.plan.Closed {

@@ -8,9 +8,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// windowClock is the clock by which a job's workers number their windows. It equals the job's clock until another gate
-// continues the job. That gate estimates the downtime from its wall clock, which may be wrong, while running workers
-// keep their own time. The job's own clock also falls behind while the gate's machine is suspended.
+// windowClock is the clock by which a job's workers number their windows. It equals the job's clock, which the gate
+// keeps, until another gate continues the job. That gate estimates the downtime from its wall clock, which may be
+// wrong, while running workers keep their own time. The job's clock also falls behind while the gate's machine is
+// suspended.
 type windowClock struct {
 	behind time.Duration // lag of the window clock behind the job's clock; the only stored field
 	state  clockState
@@ -39,8 +40,8 @@ func (a *Accounting) Resume(storedAt, now stats.Time) {
 // gate's time, the gate concludes that its own machine was suspended, and corrects its window clock.
 const minSuspension = 2 * time.Second
 
-// Synchronize corrects the window clock. sent is when a manager sent entries, by that clock, or 0 if the manager does
-// not know. Entries may be delayed in transit, so the report that implies the latest time is the most accurate.
+// Synchronize corrects the window clock. sent is when a manager sent entries, by the window clock, or 0 if the manager
+// does not know. Entries may be delayed in transit, so the report that implies the latest time is the most accurate.
 func (a *Accounting) Synchronize(sent, now stats.Time) {
 	c := &a.clock
 	switch {

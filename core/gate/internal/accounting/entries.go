@@ -13,12 +13,13 @@ type Report struct {
 	Entries []stats.Entry
 }
 
-// Heard records that a datacenter relays entries without a delay.
+// Heard records that a datacenter's relays of entries currently reach the gate without a delay.
 func (a *Accounting) Heard(datacenter string, now stats.Time) {
 	a.collector.Heard(datacenter, a.clock.at(now))
 }
 
-// Apply counts the entries that a datacenter has relayed, and returns the marks that acknowledge them.
+// Apply counts the entries that a datacenter has relayed, and returns the marks that acknowledge them. token is the
+// gate's fencing token for the job.
 func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (marks []protocol.Mark) {
 	fresh := true // no entry here was received before
 	var taken []*stats.Entry

@@ -1,9 +1,10 @@
 package accounting
 
 import (
-	"github.com/windtunnel/windtunnel/core"
 	"slices"
 	"sync/atomic"
+
+	"github.com/windtunnel/windtunnel/core"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -13,11 +14,13 @@ import (
 
 // Totals are the counts of all entries that the gate has applied so far. They are safe for concurrent use.
 type Totals struct {
-	shared   stats.Shared
-	earlier  uint64                          // merges before the job was restored
-	measured atomic.Pointer[measured.Totals] // see Accounting.measured
+	shared stats.Shared // the cumulative counts of each stream
+	// The number of merges into shared before the job was restored from the ledger.
+	earlier  uint64
+	measured atomic.Pointer[measured.Totals] // the totals after the warm-up; see Accounting.measured
 }
 
+// merges returns the number of all merges of the job up to a snapshot. It serves as the version of a status.
 func (t *Totals) merges(s *stats.Snapshot) uint64 { return t.earlier + s.Merges() }
 
 // Counts returns the sum over all attempts.

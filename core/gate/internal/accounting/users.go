@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// followUsers records the progress of an attempt's simulated users, as an applied entry reports it.
+// followUsers records the progress of an attempt's simulated users, as an applied entry reports it. An opening is the
+// gate's record of an attempt, and a plan is Closed if it has users in place of a rate.
 func (a *Accounting) followUsers(e *stats.Entry) {
 	i, found := a.openings.search(e.Stream)
 	if !found || !a.openings[i].plan.Closed {
@@ -26,9 +27,10 @@ func (a *Accounting) followUsers(e *stats.Entry) {
 }
 
 // PlanUsers fills in p with a shard's user time, the sum of the times for which its users run: how much was planned,
-// lost and stalled. last is the shard's last attempt, or attempt 0 if none was opened. Time is lost from the last entry
-// of a closed attempt until its successor begins. A first attempt loses no time by a late start, because the plan
-// begins with it.
+// lost and stalled. It does so only for users without a number of iterations (Uncounted). last is the shard's last
+// attempt, or attempt 0 if none was opened. If the gate has closed an attempt before its final entry, time is lost from
+// its last entry until its successor begins. A first attempt loses no time by a late start, because the plan begins
+// with it.
 func (a *Accounting) PlanUsers(p *stats.Plan, plan load.Plan, last stats.Stream) {
 	if !plan.Uncounted() {
 		return
@@ -54,9 +56,9 @@ func (a *Accounting) PlanUsers(p *stats.Plan, plan load.Plan, last stats.Stream)
 	}
 }
 
-// resumeUsers returns the plan for the successor of a closed attempt with users. Users with a fixed number of
-// iterations can continue only if their worker has reported how many iterations each user has started. Otherwise some
-// iterations would be run twice.
+// resumeUsers returns the plan for the successor of an attempt with users that the gate has closed, and the elapsed
+// time at which the successor continues. Users with a fixed number of iterations can continue only if their worker has
+// reported how many iterations each user has started. Otherwise some iterations would be run twice.
 func (a *Accounting) resumeUsers(stream stats.Stream, elapsed time.Duration) (load.Plan, time.Duration) {
 	o, account := a.openings.of(stream), a.Of(stream)
 	plan := o.plan

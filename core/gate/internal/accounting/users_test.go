@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// openUsers opens a second stream with two users for a minute, and applies its entry of the tenth second.
+// openUsers adds a stream to a new rig, with a plan of two users for a minute, and applies its entry of the tenth
+// second. iterations is the limit for each user, or 0. f is the progress that the entry reports.
 func openUsers(t *testing.T, iterations uint32, f stats.Followed) (*rig, stats.Stream, load.Plan) {
 	b, users := newRig(t), shard
 	users.Plan = load.WithUsers(load.Stage{From: 2, To: 2, For: time.Minute})
@@ -24,7 +25,8 @@ func openUsers(t *testing.T, iterations uint32, f stats.Followed) (*rig, stats.S
 	return b, e.Stream, users.Plan
 }
 
-// The user time from the last entry of a closed attempt until its successor begins counts as lost.
+// User time is the number of users times their duration, in milliseconds. The user time from the last entry of a closed
+// attempt until its successor begins counts as lost.
 func TestUsersAreLostBetweenTwoAttempts(t *testing.T) {
 	b, stream, plan := openUsers(t, 0, stats.Followed{Reached: 10 * time.Second})
 	lost := func() uint64 {
@@ -47,9 +49,9 @@ func TestUsersAreLostBetweenTwoAttempts(t *testing.T) {
 func TestIterationsContinueOnlyIfTheirCountsAreKnown(t *testing.T) {
 	done := progress.Users{0, 1}.Encode()
 	for name, c := range map[string]struct {
-		done    string
-		counted uint64 // 0: the worker has not reported its counts
-		rest    uint64
+		done    string // the iterations of each user, as the last entry reports them
+		counted uint64 // the total in the worker's statement; 0: it has sent none
+		rest    uint64 // the iterations that the successor must run
 	}{
 		"a handover":          {done, 1, 9},
 		"a crash":             {"", 0, 0},

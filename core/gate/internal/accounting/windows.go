@@ -55,8 +55,8 @@ func (a *Accounting) PushClosed(now stats.Time, level backpressure.Level, status
 	return next, err
 }
 
-// Flush pushes every window that has changes, open or closed, at any level. It is the last push of windows: what is
-// applied later counts in the totals only. Errors are the errors of PushClosed.
+// Flush pushes every window that has changes, open or closed, at any backpressure level. It is the last push of
+// windows: what is applied later counts in the totals only. An error means the same as for PushClosed.
 func (a *Accounting) Flush(now stats.Time, status Status) error {
 	a.recordOwnClock()
 	taken := a.collector.TakeAll(a.clock.at(now))
@@ -65,6 +65,7 @@ func (a *Accounting) Flush(now stats.Time, status Status) error {
 }
 
 // pushWindows adds windows to the push log in one push, or in several if a single push would exceed Config.PushBytes.
+// taker names the caller in the recorded facts: "push" or "flush".
 func (a *Accounting) pushWindows(taken []*stats.Window, taker string, now stats.Time, status Status) (err error) {
 	if len(taken) == 0 {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// maxAdoption is the maximum size of the shares in one adoption request, which hands a job to a new manager, in bytes;
-// every single share fits. A share is a workflow's part in one datacenter.
+// maxAdoption is the maximum size in bytes of the shares in one adoption request, which hands a job to a new manager. A
+// share is a workflow's part in one datacenter; any single share is smaller than this limit.
 const maxAdoption = core.DefaultMessageLimit / 2
 
 // apply sends the job's state in a datacenter to the new manager, which owns the shares from here on. Shares with a
@@ -38,7 +38,7 @@ func (e ManagerReplaced) apply(j *Job) {
 	for _, part := range splitAdoption(adopt, limit) {
 		call.Requests = append(call.Requests, Message{protocol.MethodAdopt, part, j.now.Time})
 	}
-	if j.stage >= Stopping { // the previous manager may have received the end, but its state is lost
+	if j.stage >= Stopping { // the previous manager may have been told that the job ends, but that is lost
 		call.Requests = append(call.Requests, j.endRequest(cmp.Or(j.ending.state, j.state)))
 	}
 	j.promise(call)
@@ -87,9 +87,10 @@ func attemptOf(a stats.Account) protocol.Attempt {
 	}
 }
 
-// readClock returns the job's time for the manager of a datacenter.
+// readClock returns a reading of the job's clock for the manager of a datacenter.
 func (j *Job) readClock(datacenter string) jobclock.Reading {
 	clock := j.now.Clock
+	// After a restart of the gate, it is unknown how far the workers' clock is behind, so use the last known offset.
 	if _, known := j.accounting.Behind(); !known {
 		clock = clock.Add(-j.skew) // the deadline has the same correction
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
+// An adoption is the message by which a gate gives a running job to a new manager.
 func TestAnAdoptionIsSplitIntoMessagesThatFit(t *testing.T) {
 	share := func(name string) protocol.AdoptedShare {
 		target := load.Target{Body: make([]byte, 1000)}

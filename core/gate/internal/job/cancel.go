@@ -42,6 +42,7 @@ func (j *Job) cancel(reason string) {
 	j.effects.Unstored = unstored
 }
 
+// apply handles a cancellation that other nodes have kept because no gate could store it.
 func (e Stop) apply(j *Job) {
 	if j.stage < Stopping {
 		j.takeCancel(cmp.Or(e.Reason, "by its client"))
@@ -87,13 +88,14 @@ func (j *Job) endSoon(state protocol.JobState, reason string, wait time.Duration
 }
 
 // stopUnstored stops the load of a job that has ended, or is being stopped, while the ledger cannot be written: a full
-// disk must not keep a target under load. Each new manager gets the stop, too. If the gate is restarted before it can
-// write, it learns of the cancellation from a datacenter: see takeEarlierCancel.
+// disk must not keep the system under test under load. Each new manager gets the stop, too. If the gate is restarted
+// before it can write, it learns of the cancellation from a datacenter: see takeEarlierCancel.
 func (j *Job) stopUnstored() {
 	if j.now.Failure == nil || j.stage < Stopping || j.keptSince != 0 {
 		return
 	}
 	stopped := j.ending.state != protocol.JobUnknown
+	// A share is involved if its manager may have allocated cores, and whole if all its results have arrived.
 	for _, datacenter := range j.datacenters(func(x *share) bool { return x.involved && (stopped || !x.whole) }) {
 		if j.stoppedBy == nil {
 			j.stoppedBy = map[string]uint64{}

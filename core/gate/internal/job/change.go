@@ -14,10 +14,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// maxChanges bounds the number of load changes of all workflows together, because every push of a status carries them
-// all.
+// maxChanges bounds the number of load changes (pauses, resumptions and new rates) of all workflows together, because
+// every push of a status carries them all.
 const maxChanges = 1024
 
+// apply handles a client's request to change the load of a job. A retry of a request gets the same response again.
 func (e Change) apply(j *Job) {
 	made, isRetry := j.madeBy(e.Key)
 	switch refusal := j.cannotPromise(); {
@@ -32,8 +33,8 @@ func (e Change) apply(j *Job) {
 	}
 }
 
-// madeBy returns the changes that the request with a key has made, and whether it was accepted. A pause of workflows
-// that have not started is accepted without a change.
+// madeBy returns the changes that the request with an idempotency key has made, and whether it was accepted. A pause of
+// workflows that have not started is accepted without a change.
 func (j *Job) madeBy(key uint64) (made []protocol.WorkflowChange, accepted bool) {
 	made = slices.DeleteFunc(slices.Clone(j.changes), func(c protocol.WorkflowChange) bool { return c.Key != key })
 	return made, len(made) > 0 || slices.Contains(j.pause.keys, key)
@@ -56,7 +57,8 @@ func (j *Job) change(e Change) (*protocol.Changed, error) {
 		}
 		made = append(made, protocol.WorkflowChange{Workflow: w.spec.Name, Change: c, Key: e.Key})
 	}
-	changes := slices.Concat(j.changes, made) // earlier views still use the previous slice
+	// Views of the job that were published earlier still use the previous slice.
+	changes := slices.Concat(j.changes, made)
 	if max(len(changes), len(j.pause.keys)+1) > maxChanges {
 		return nil, rpc.Errorf(rpc.Conflict, "the workflows of job %s were changed %d times, and %d is the maximum",
 			j.id, len(j.changes), maxChanges)
@@ -149,7 +151,8 @@ func (j *Job) workerEndingBeforeChange(w *workflow) string {
 	return ""
 }
 
-// sharesLoad reports whether two workflows are the same, or have parts of one rate or number of users.
+// sharesLoad reports whether two workflows are the same, or divide one total rate or number of users between them by
+// their weights.
 func (w *workflow) sharesLoad(other *workflow) bool {
 	_, of := w.spec.Plan.Weight()
 	_, otherOf := other.spec.Plan.Weight()

@@ -23,22 +23,23 @@ var (
 // longer changes the plan to 10 requests a second for 40 s.
 func longer(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 40 * time.Second }
 
+// changeEvent returns a user's request to change the load, with an idempotency key.
 func changeEvent(in protocol.Change, key uint64) Change {
 	in.Key = key
 	return Change{&in, func(*protocol.JobSpec) error { return nil }}
 }
 
-// set requests a change under a new key.
+// set requests a change under a new key. A rig is a job under test with its ledger; see rig_test.go.
 func (b *rig) set(in protocol.Change) error { return b.step(changeEvent(in, uint64(len(b.done)))).Err }
 
-// accountingOf returns what the result would say of the shard.
+// accountingOf returns the counts of planned and executed arrivals that the job's result would have now.
 func (b *rig) accountingOf() stats.Line {
 	var r protocol.JobResult
 	b.accounting.CountJob(&r, b.plans())
 	return r.Books.Sum
 }
 
-func TestAChangeIsMadeOnceAndSurvivesTheGate(t *testing.T) {
+func TestChangeIsIdempotentAndSurvivesAGateRestart(t *testing.T) {
 	b := running(t, longer)
 	b.wait(9 * time.Second)
 	want := []load.Change{{At: 10 * time.Second, Rate: load.PerSecond(20)}}
@@ -55,6 +56,8 @@ func TestAChangeIsMadeOnceAndSurvivesTheGate(t *testing.T) {
 	require.EqualValues(t, 700, b.accountingOf().Planned)
 }
 
+// A definite refusal tells the client that its request has had no effect. While the ledger fails, only requests for
+// which that is true may get one.
 func TestARequestThatHasHadItsEffectGetsNoDefiniteRefusal(t *testing.T) {
 	isDefinite := func(b *rig, e Event) bool {
 		var code rpc.Code
@@ -151,8 +154,8 @@ func TestAWorkflowWithoutRequestsLeftDoesNotBlockThePauseOfOthers(t *testing.T) 
 // With the pause, the plan has 100 arrivals. A worker that has missed the pause may have sent 200 by now.
 func TestAWorkerThatHasNotConfirmedAPauseMayHaveContinued(t *testing.T) {
 	for _, c := range []struct {
-		followed       stats.Followed
-		ahead, unknown uint64
+		followed       stats.Followed // the changes that the worker has confirmed, and at which arrival
+		ahead, unknown uint64         // arrivals that may have been sent beyond the plan; all that are in doubt
 	}{
 		{stats.Followed{}, 100, 199},
 		{stats.Followed{Changes: 1, From: 91}, 0, 99},

@@ -8,7 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// synchronize estimates how far the workers' clock is behind the job's clock, from the send time of relayed entries.
+// synchronize estimates how far the workers' clock is behind the job's clock, from the send time of entries that a
+// manager has relayed. The two clocks may differ after a gate has restored the job from the ledger, because the gate
+// then estimates its downtime from its wall clock. j.skew is the difference that was last applied to the deadline.
 func (j *Job) synchronize(e Entries) {
 	_, wasKnown := j.accounting.Behind()
 	j.accounting.Synchronize(e.Sent, j.now.Time)
@@ -30,12 +32,14 @@ func (j *Job) synchronize(e Entries) {
 	}
 }
 
-// An adoption request that is still in transit may give a new manager a deadline from before the skew was corrected. So
-// a gate resends the corrected deadline every remindEvery, until remindFor after the restore.
+// A request that asks a new manager to adopt the job's running load may still be in transit with a deadline from before
+// the skew was corrected. So a gate resends the corrected deadline every remindEvery, until remindFor after the
+// restore.
 const remindEvery, remindFor = 5 * time.Second, time.Minute
 
 // correctSkew makes the deadline follow the workers' clock. behind is the new estimate of how far that clock is behind
-// the job's clock. The correction applies to the countdown and to the attempts that began no later than until.
+// the job's clock. The correction applies to the countdown toward the deadline and to the attempts that began no later
+// than until.
 //
 // An estimate is too high by the transit time of the message that it comes from, which is at most the time since the
 // job was restored. So a higher estimate counts only if the transit time cannot explain the increase.
@@ -46,7 +50,8 @@ func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
 		return
 	}
 	j.skew = behind
-	// Use the smaller of two estimates, the workers' and the wall clock's: either may be wrong.
+	// j.lag is the time that the job's clock has missed, as during a suspension. Use the smaller of its two estimates,
+	// from the workers' clock and from the wall clock: either may be wrong.
 	j.lag = max(j.lag, min(-behind, j.now.Wall.Sub(j.now.Time)))
 	if d := &j.countdown; d.runs && d.since <= until {
 		d.since = min(d.since.Add(change), j.now.Time)

@@ -14,9 +14,9 @@ import (
 
 // extensions records by how much a job's deadline was extended.
 type extensions struct {
-	granted uint32
-	sum     time.Duration
-	applied uint64 // arrivals that were accounted for at the last extension
+	granted uint32        // the number of extensions so far
+	sum     time.Duration // their total length
+	applied uint64        // the number of arrivals that workers had reported at the last extension
 }
 
 // countdown measures how much of a job's deadline has passed: the time in which its load ran. It is paused while all
@@ -67,9 +67,10 @@ func (j *Job) waited(at stats.Time) time.Duration {
 // A job with a shorter deadline waits only for the length of its deadline.
 const maxMissingWait = 5 * time.Minute
 
-// maxWait returns how long the job may wait in the queue, and from when on that counts. The time in which its load ran
-// is left out. For a job that has started, the gate's downtime is left out too, until the workers confirm its length:
-// workers send nothing between two workflows, and the gate's wall clock may be wrong.
+// maxWait returns how long the job may wait in the queue, and the moment from which that wait is counted. The time in
+// which the job's load ran does not count. For a job that has started, the gate's downtime does not count either, until
+// the workers confirm its length. Until then it is only an estimate from the gate's wall clock, which may be wrong, and
+// workers send nothing between two workflows.
 func (j *Job) maxWait() (from stats.Time, d time.Duration) {
 	if j.missingSince != 0 && j.spec.QueueWait == 0 {
 		return j.missingSince, min(j.spec.Deadline, maxMissingWait)
@@ -112,10 +113,10 @@ func (j *Job) resultsUntil() stats.Time {
 	return max(j.expires(), j.restoredAt.Add(j.spec.ResultWait)).Add(j.now.Outage)
 }
 
-// giveUpAt returns when a workflow is decided with the results that have arrived: ResultWait after the first datacenter
-// ended it, but not before ResultWait after the end of its plan. That is because a datacenter that lost its workers
-// ends early, while other datacenters still have load to send. The wait also starts again at a restart of the gate,
-// because no result could arrive while the gate was down.
+// giveUpAt returns when a workflow is decided, that is, gets its final result from the datacenters' results that have
+// arrived. That is ResultWait after the first datacenter ended it, but not before ResultWait after the end of its plan,
+// because a datacenter that lost its workers ends early, while other datacenters still have load to send. The wait also
+// starts again at a restart of the gate, because no result could arrive while the gate was down.
 func (j *Job) giveUpAt(w *workflow) stats.Time {
 	if w.phase != phaseCompleting {
 		if w.isOpened() {
@@ -242,7 +243,7 @@ func (j *Job) deadlineRequest() Message {
 
 // progressMark is the progress of a workflow's load, and since when it has not changed.
 type progressMark struct {
-	sum uint64
+	sum uint64 // a sum of counters that changes with any progress; see isStuck
 	at  stats.Time
 }
 
@@ -289,7 +290,7 @@ func (j *Job) stuckAt(w *workflow) stats.Time {
 	return since.Add(j.spec.Stuck + w.spec.Target.Timeout)
 }
 
-// position returns how many arrivals the current attempts of a workflow have taken.
+// position returns how many arrivals of the plan the current attempts of a workflow have reached.
 func (j *Job) position(w *workflow) (sum uint64) {
 	for _, x := range w.all() {
 		for stream := range x.streams {

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// In one datacenter the last iterations may have failed at once, while they continue in the other datacenters.
+// One datacenter may finish early because its last iterations have failed at once, while the other datacenters still
+// run theirs. firstWholeAt is when the first datacenter finished.
 func TestResultsAreWaitedForUntilTheLastIterationsCanHaveEnded(t *testing.T) {
 	j := &Job{spec: &protocol.JobSpec{Deadline: time.Hour, ResultWait: 30 * time.Second}}
 	j.accounting = &accounting.Accounting{}
@@ -27,8 +28,8 @@ func TestResultsAreWaitedForUntilTheLastIterationsCanHaveEnded(t *testing.T) {
 	require.Equal(t, stats.Time(630*time.Second), j.giveUpAt(w), "no result could arrive while there was no gate")
 }
 
-// While nothing arrives, a job rarely checks progress. The time without progress must count from the end of the
-// backpressure level REJECT, not from the last check before that.
+// While no message arrives, a job rarely checks its progress. The stuck timeout, which limits the time without
+// progress, must count from the end of the backpressure level REJECT, not from the last check before that.
 func TestTheStuckTimeoutCountsFromTheEndOfReject(t *testing.T) {
 	b := running(t, func(p *Plan) { p.Spec.Stuck, p.Spec.Deadline = time.Minute, time.Hour })
 	b.world.Level = backpressure.Reject
@@ -41,6 +42,8 @@ func TestTheStuckTimeoutCountsFromTheEndOfReject(t *testing.T) {
 	require.Contains(t, b.message, "stuck")
 }
 
+// The job has three workflows: one completes, the next then waits in the queue, and the third is given up as stuck. The
+// job must still end at its deadline.
 func TestTheDeadlineCountsInTheQueueAfterAWorkflowWasGivenUp(t *testing.T) {
 	b := accepted(t, func(p *Plan) {
 		second(p)

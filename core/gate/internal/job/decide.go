@@ -10,7 +10,7 @@ import (
 // decide ends the workflows whose outcome can be decided now, and aggregates their results. It ends the job when its
 // last workflow has ended.
 func (j *Job) decide() (changed bool) {
-	j.refreshWhole()
+	j.refreshWhole() // marks the shares whose results and statistics have all arrived
 	j.checkTime()
 	decided, completing := 0, 0
 	for _, w := range j.all() {
@@ -52,7 +52,7 @@ func (j *Job) decideWorkflow(w *workflow) (decided bool) {
 	}
 	end, decided := endOfWorkflow(w.shares, false)
 	why := ""
-	if decided && w.has((*share).isCut) {
+	if decided && w.has((*share).isCut) { // A datacenter has stopped before the end of its plan.
 		why = j.whyCut(w)
 	}
 	if !decided {
@@ -88,7 +88,7 @@ func (j *Job) hasUndecided() bool {
 func (j *Job) stopGivenUp(w *workflow) {
 	for _, x := range w.all() {
 		if j.isGivenUp(x) {
-			j.promise(j.openCall(x))
+			j.promise(j.openCall(x)) // Queue a call that tells the manager that the share is given up.
 		}
 	}
 }
@@ -100,7 +100,7 @@ func (j *Job) conclude(w *workflow, end protocol.EndState, why string) {
 		j.countdown.stop(j.loadEndedBy(w))
 	}
 	if end == protocol.EndCompleted {
-		j.provide(w)
+		j.provide(w) // Make the values that it has produced available to later workflows.
 	}
 	j.aggregate(w)
 	j.moveWorkflow(w, workflowStateOf(end), why)

@@ -1,11 +1,11 @@
-// Package job is the life of a job at its gate, as a value: Job.Step takes an event, changes the job and returns what
-// is to be done. It has no tasks, locks, network or ledger. Package gate drives it, and docs/internals/architecture.md
-// has what each event does in each stage as a table. Read step.go first, then job.go.
+// Package job is the state machine of a job at its gate: Job.Step takes an event, changes the job and returns what is
+// to be done. It has no tasks, locks, network or ledger. Package gate is its driver. docs/internals/architecture.md has
+// a table of what each event does in each stage. Read step.go first, then job.go.
 //
 //	step.go       the events, and what a step knows of the world; effects.go has what it returns
 //	job.go        the state, which is what the ledger holds; stage.go has the life cycles
 //	workflow.go   workflows wait for others; values.go has the values that they pass on
-//	start.go      gets the splits of all datacenters, then opens all attempts
+//	start.go      asks each datacenter's manager to split its share into shards, then opens all attempts
 //	results.go    datacenters' results; statements.go decides which of two results is kept
 //	decide.go     when a workflow and its job have ended; outcome.go decides with which outcome
 //	deadline.go   deadlines, their extensions, and workflows that are stuck
@@ -20,9 +20,9 @@
 //
 // # When the load is changed
 //
-// A change is added to the plans of workflows, for a moment that is a heartbeat ahead. It reaches the managers with
-// every Open, Adopt and NextOpened, so it is retried like these messages. A worker that learns of it late skips the
-// arrivals that it has missed, or waits for the new plan. Its entries say which changes it follows. If it is lost
+// A change is added to the plans of workflows, and takes effect one heartbeat later. It reaches the managers with
+// every protocol.Open, Adopt and NextOpened message, so it is retried like these. A worker that learns of it late skips
+// the arrivals that it has missed, or waits for the new plan. Its entries say which changes it follows. If it is lost
 // before it has confirmed a change, the accounting allows for the earlier plan, and its successor skips the arrival
 // numbers that the lost worker may have used.
 //
@@ -32,10 +32,10 @@
 // the state after that step. A ledger refuses the writes of a gate once another has claimed it, so the next gate, which
 // restores some stored state, knows everything that was promised. Whatever that gate does not know was never confirmed
 // to anybody: clients repeat their requests, and workers resend the entries that were not marked as durable. Promises
-// that were stored may not have been sent. Resume repeats them, and so does ManagerReplaced, since every manager is new
-// to the next gate; all are idempotent. The one exception is Effects.Stops: load is stopped also while the ledger
-// cannot be written, and the next gate learns of that from a datacenter that got the stop. Without a ledger the job
-// dies.
+// that were stored may not have been sent. The events Resume and ManagerReplaced repeat them (every manager is new to
+// the next gate), and all of them are idempotent. Only Effects.Stops does not wait for the ledger: load is stopped also
+// while the ledger cannot be written, and the next gate learns of that from a datacenter that got the stop. Without a
+// ledger the job dies with its gate.
 //
 // # When a manager dies
 //
@@ -43,8 +43,8 @@
 // sends the new manager the splits and attempts of all shares without a complete result, and the job's end if it has
 // ended. From then on the predecessor cannot split shares or close and open attempts; its entries and results still
 // count. If no manager comes, a start waits for it in the queue, or has its share refused if the dispatches had begun
-// and stay unanswered. A running workflow is decided without the datacenter: see overdue. A later result becomes a
-// revision.
+// and stay unanswered. A running workflow is decided without the datacenter: see Job.overdue. A result that arrives
+// later becomes a revision of the job's result.
 //
 // # When a worker dies
 //

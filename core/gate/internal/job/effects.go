@@ -8,8 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Effects are what the driver must do after a step: at once, except for the Promise. Pushes are not effects: they are
-// in the job's log, from which subscribers get them once they are stored.
+// Effects are what the caller must do after a step, in which the job has handled one event. All effects are due at
+// once, except for the Promise. Pushes are not effects: they are in the job's log, from which subscribers get them once
+// they are stored.
 type Effects struct {
 	Promise
 	Urgent     bool       // the state is to be stored now, not at the next interval
@@ -20,15 +21,15 @@ type Effects struct {
 	Wake       stats.Time // when the next Tick is due; set by a Tick
 }
 
-// Promise is what may be done only once the ledger has the state after the step.
+// Promise has the effects that must wait until the ledger has stored the job's state after the step.
 type Promise struct {
 	Answer Message // the reply to the event, if Err is nil
 	Err    error
 	// Unstored, if not nil, is the response to the event if the ledger keeps failing before the step is stored.
 	Unstored error
 	Calls    []Call
-	// Ended frees the job's targets and memory. If they were freed before the end is stored, a restarted gate could
-	// find two jobs at one target.
+	// Ended tells the gate to free the job's memory and its targets, the services that it sends load to. If they were
+	// freed before the end is stored, a restarted gate could find two jobs at one target.
 	Ended bool
 }
 

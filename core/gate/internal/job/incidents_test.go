@@ -51,6 +51,7 @@ func (b *rig) lastPushed() (status *protocol.JobStatus, final *protocol.JobResul
 	return status, final
 }
 
+// complete delivers the final entry and a successful result of the running workflow, which provides some values.
 func (b *rig) complete(provided ...load.Value) {
 	result := b.result(protocol.EndCompleted)
 	result.Provided = provided
@@ -62,7 +63,7 @@ type counts = map[string]uint64
 // incidents are things that go wrong while a job runs, each with the log records and counters that it must cause.
 var incidents = []struct {
 	name   string
-	change func(*Plan)
+	change func(*Plan) // changes the job's plan before it starts; may be nil
 	happen func(b *rig)
 	counts counts
 	logged []string
@@ -165,6 +166,7 @@ func TestEachIncidentIsCountedLoggedAndPushed(t *testing.T) {
 	}
 }
 
+// Each case damages the split, which is a manager's division of a share into shards.
 func TestAShareThatCannotBeOpenedIsGivenUp(t *testing.T) {
 	for want, damage := range map[string]func(b *rig, split *Split){
 		"a split into 0 shards": func(_ *rig, split *Split) { split.Split.Shards = nil },
@@ -230,7 +232,7 @@ func TestTheMessageOfAJobSaysWhyItDidNotComplete(t *testing.T) {
 	}
 }
 
-func TestTheWorkflowsOfAJobThatIsStoppedEndLikeIt(t *testing.T) {
+func TestWorkflowsEndInTheSameStateAsTheirStoppedJob(t *testing.T) {
 	for want, stop := range map[protocol.WorkflowState]func(b *rig){
 		protocol.WorkflowFailed:    func(b *rig) { b.settle(Request{b.closing()}) },
 		protocol.WorkflowCancelled: func(b *rig) { b.settle(Request{&protocol.Cancel{}}) },
@@ -249,7 +251,8 @@ func TestTheWorkflowsOfAJobThatIsStoppedEndLikeIt(t *testing.T) {
 	}
 }
 
-func TestTheResultOfAWorkflowAndItsValuesHaveItsCounts(t *testing.T) {
+// A workflow provides its counts as values to later workflows, beside the values that its load has provided.
+func TestAWorkflowReportsItsCountsInItsResultAndAsValues(t *testing.T) {
 	b := running(t, nil)
 	b.complete(load.Value{Name: "token", Value: "first"}, load.Value{Name: "token", Value: "second"})
 	pushes := b.pushed()

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Token is the fencing token of every job. It never needs to rise: the ledger fences off deposed gates, and term
+// Token is the fencing token of every job. It can be a constant, because the ledger fences off deposed gates, and term
 // numbers fence off deposed managers.
 const Token = 1
 
@@ -22,14 +22,16 @@ const Token = 1
 type Config struct {
 	accounting.Config
 	Counters             *Counters
-	Boot                 uint64
+	Boot                 uint64       // a random ID of the gate's current term
 	Owner                *stops.Owner // the owner of the job
-	Ledger, SharedLedger bool
+	Ledger, SharedLedger bool         // whether the gate has a ledger, and whether other gates share it
 
 	Heartbeat, QueueWait, CancelWait, Retention, PushTimeout, Lease time.Duration
 }
 
-// Counters count what the jobs of a gate refused, gave up or received out of order. No step reads them.
+// Counters count what the jobs of a gate refused, gave up or received out of order. No decision of a job depends on
+// them. ValuesRefused counts values that a workflow has provided for later workflows and that were not accepted.
+// Unattended counts jobs that were cancelled because no client followed them.
 type Counters struct {
 	TransitionsRefused, PushesFailed, ValuesRefused, Unattended atomic.Uint64
 	ResultsDuplicate, ResultsConflict, ResultsStale             atomic.Uint64
@@ -39,7 +41,7 @@ type Counters struct {
 
 // Plan is the immutable part of a job. The ledger has it in a record of its own.
 type Plan struct {
-	Key        string
+	Key        string           // the idempotency key of the submission
 	Digest     uint64           // the hash of the submission
 	Spec       protocol.JobSpec // with every default filled in
 	Order      uint64           // the job's position in the order of acceptance
@@ -68,20 +70,20 @@ type Job struct {
 	// These fields are stored in the ledger.
 	state                 protocol.JobState
 	message               string
-	degraded              []string
-	unlisted              int // lines that did not fit in degraded
+	degraded              []string // the lines of JobStatus.Degraded
+	unlisted              int      // lines that did not fit in degraded
 	workflows             []workflow
-	values                values
-	extended              extensions
-	ending                ending
+	values                values     // what completed workflows have provided for later workflows
+	extended              extensions // the extensions of the deadline
+	ending                ending     // the state in which a job that is being stopped will end
 	endedAt               stats.Time
 	revision              uint64 // the revision of the result
 	recounted             bool   // a closed attempt's worker has reported its counts since the last revision
 	duplicates, conflicts uint64 // numbers of duplicate and of conflicting results from datacenters
 	accounting            *accounting.Accounting
-	countdown             countdown
-	changes               []protocol.WorkflowChange
-	history               history
+	countdown             countdown                 // how much of the deadline has passed
+	changes               []protocol.WorkflowChange // the changes of load that clients have made
+	history               history                   // the record of outages, from which a run can be reproduced
 
 	pause jobPause
 	skew  time.Duration // how far the job's clock is ahead of the workers' clock, as last applied to the deadline
@@ -94,18 +96,18 @@ type Job struct {
 	config     Config
 
 	// These fields are not stored: only this gate knows them.
-	stage        Stage
+	stage        Stage             // its life cycle; in the stage Kept, it has ended and is fully stored
 	restoredAt   stats.Time        // when this gate restored the job; 0 if the job was submitted here
 	missingSince stats.Time        // since when the job waits for an absent or too small datacenter; else 0
 	remindedAt   stats.Time        // when the deadline was last resent to its managers
 	keptSince    stats.Time        // when the job first reached the stage Kept
 	storedAt     stats.Time        // when the job last reached the stage Kept
 	withheld     bool              // the backpressure level was REJECT since the last Tick began
-	stoppedBy    map[string]uint64 // by datacenter: the manager that was sent one of Effects.Stops
+	stoppedBy    map[string]uint64 // by datacenter: the manager that was told to stop the job's load
 	unqueued     []int             // workflows whose start a restored job has not queued again yet
-	attendance   attendance
+	attendance   attendance        // measures how long no client has followed the job
 
-	// The step that is being taken.
+	// The input and the output of the current call of Step.
 	now     Now
 	effects Effects
 }
@@ -138,7 +140,7 @@ func (j *Job) Fields(c *wire.Coder) {
 	c.Duration(30, &j.lag)
 }
 
-// New returns a job of which nothing has started. now is the time of its clock.
+// New returns a job in which no workflow has started. now is the time of the job's clock.
 func New(id string, plan *Plan, config Config, now stats.Time) (j *Job, err error) {
 	j = &Job{
 		id: id, spec: outline(plan.Spec), acceptedAt: plan.AcceptedAt, config: config, now: Now{Time: now},

@@ -17,14 +17,16 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// machine is a model of everything around a job: its driver and ledger, clients, managers and workers. They learn only
-// what the job has promised, and only once a checkpoint has stored it. search_test.go has the invariants.
+// machine is a state machine for rapid that models everything around a job: its driver (the gate's task for the job),
+// the ledger, clients, managers and workers. Clients, managers and workers learn only what is in the Promise of a step,
+// the effects that must wait until a checkpoint has stored the job. search_test.go has the invariants.
 type machine struct {
 	*rig
 	ledger   []byte     // the job at its last checkpoint
 	storedAt stats.Time // the time of that checkpoint
 	held     []Effects  // the effects of the steps since that checkpoint
-	// The sets of workflows that wait to begin; pending has their shares that are not dispatched yet.
+	// Each Start in queue is a set of workflows that wait to begin; pending has their shares that are not dispatched
+	// yet.
 	queue   []*Start
 	pending map[*Start][]Share
 
@@ -85,7 +87,7 @@ func newMachine(t *rapid.T) *machine {
 	return m
 }
 
-// do steps the job like a driver.
+// do passes an event to the job as its driver would, and checks the step.
 func (m *machine) do(event Event) Effects {
 	stage, state := m.stage, m.state
 	effects := m.Step(m.world, event)
@@ -94,6 +96,7 @@ func (m *machine) do(event Event) Effects {
 	return effects
 }
 
+// take keeps the effects of a step until the next checkpoint, and queues their Starts.
 func (m *machine) take(effects Effects) {
 	m.held = append(m.held, effects)
 	for _, s := range effects.Starts {
@@ -124,6 +127,7 @@ func (m *machine) checkpoint(*rapid.T) {
 	m.held = nil
 }
 
+// keep fulfills a promise: it tells the clients, managers and workers what the job has stored.
 func (m *machine) keep(p Promise) {
 	switch body := p.Answer.Body.(type) {
 	case *protocol.Cancelling:
@@ -177,7 +181,7 @@ func (m *machine) crash(*rapid.T) {
 	m.do(Resume{StoredAt: m.storedAt})
 }
 
-// dispatch asks a datacenter for the next split of a start.
+// dispatch dispatches the next share of a queued Start, and responds for its datacenter with a split into shards.
 func (m *machine) dispatch(t *rapid.T) {
 	if len(m.queue) == 0 || m.world.Failure != nil {
 		return
@@ -206,7 +210,7 @@ func (m *machine) dispatch(t *rapid.T) {
 	m.queue = slices.DeleteFunc(m.queue, func(s *Start) bool { return len(m.pending[s]) == 0 })
 }
 
-// waitInQueue tells the job why a start has to wait.
+// waitInQueue tells the job why the first queued Start has to wait.
 func (m *machine) waitInQueue(t *rapid.T) {
 	if len(m.queue) == 0 {
 		return
@@ -214,7 +218,7 @@ func (m *machine) waitInQueue(t *rapid.T) {
 	m.do(Queued{Start: m.queue[0], Place: 1, Why: "no cores", Missing: rapid.Bool().Draw(t, "missing")})
 }
 
-// start dispatches all that waits.
+// start dispatches all queued shares.
 func (m *machine) start(t *rapid.T) {
 	for len(m.queue) > 0 && m.world.Failure == nil {
 		m.dispatch(t)

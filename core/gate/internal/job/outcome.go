@@ -11,6 +11,8 @@ import (
 // endOfWorkflow returns how a workflow ended, from its shares, its parts in the datacenters. over means that time is
 // up: the job's deadline has passed, or the wait after the first datacenter's result.
 func endOfWorkflow(shares []share, over bool) (end protocol.EndState, decided bool) {
+	// A share is whole when its result and all its entries have arrived. A whole share is cut if its datacenter has
+	// stopped the load before the end of the plan, and otherwise uncut.
 	finished, uncut, cut, failed := 0, 0, 0, 0
 	for _, x := range pointers(shares) {
 		if x.refused != "" || x.whole {

@@ -9,25 +9,30 @@ import (
 )
 
 func TestVerdictOnAWorkflow(t *testing.T) {
+	// whole returns a share whose datacenter has reported its complete result.
 	whole := func(end protocol.EndState, attempts ...protocol.AttemptEnd) share {
 		return share{whole: true, statement: statement{result: protocol.Result{State: end, Attempts: attempts}}}
 	}
-	open, refused := share{}, share{refused: "no"}
+	open, refused := share{}, share{refused: "no"} // an open share has no result yet
+	// cut is a share whose load was stopped before the end of its plan.
 	cut := whole(protocol.EndStopped, protocol.AttemptEnd{State: protocol.EndStopped})
 	done, failed := whole(protocol.EndCompleted), whole(protocol.EndFailed)
 	for _, c := range []struct {
 		name    string
 		shares  []share
-		over    bool
+		over    bool // the time to wait for results is up
 		end     protocol.EndState
 		decided bool
 	}{
+		// In the names, "in" means that a share's result has arrived.
 		{"nothing in", []share{open, open}, false, protocol.EndUnknown, false},
 		{"one is waited for", []share{done, open}, false, protocol.EndUnknown, false},
 		{"one waited for, one refused", []share{refused, open}, false, protocol.EndUnknown, false},
 		{"all whole", []share{done, done}, false, protocol.EndCompleted, true},
+		// Lost shards show in the counts, but do not change the verdict.
 		{"all whole, lost shards are for the books", []share{done, whole(protocol.EndStopped)}, false,
 			protocol.EndCompleted, true},
+		// One datacenter has lost all of its shards; in the next case, both datacenters have.
 		{"a datacenter lost all of its", []share{done, whole(protocol.EndLost)}, false,
 			protocol.EndStopped, true},
 		{"both did", []share{whole(protocol.EndLost), whole(protocol.EndLost)}, false,
@@ -55,7 +60,7 @@ func TestStateOfAJobFromItsWorkflows(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		ends []protocol.EndState
-		late bool
+		late bool // the workflows were decided because time was up
 		want protocol.JobState
 	}{
 		{"all completed", []protocol.EndState{completed, completed}, false, protocol.JobCompleted},
@@ -66,6 +71,7 @@ func TestStateOfAJobFromItsWorkflows(t *testing.T) {
 		{"all failed", []protocol.EndState{failed, failed}, false, protocol.JobFailed},
 		{"some were skipped", []protocol.EndState{completed, protocol.EndSkipped}, false,
 			protocol.JobPartial},
+		// The second workflow was skipped because the first has failed.
 		{"what failed had others skipped", []protocol.EndState{failed, protocol.EndSkipped}, false,
 			protocol.JobFailed},
 		{"nothing in time", []protocol.EndState{lost, lost}, true, protocol.JobTimeout},

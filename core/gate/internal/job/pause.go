@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// jobPause says whether the job as a whole is paused. A workflow that starts then begins paused.
+// jobPause says whether the job as a whole is paused. A workflow that starts during the pause begins paused.
 type jobPause struct {
 	on   bool
 	keys []uint64 // the idempotency keys of the requests that have begun or ended a pause, in order
@@ -26,6 +26,7 @@ func (p *jobPause) isChangedBy(in *protocol.Change) bool {
 	return in.Workflow == "" && p.on != (in.Action == load.Pause)
 }
 
+// take applies a request, if it begins or ends the pause.
 func (p *jobPause) take(in *protocol.Change) {
 	if p.isChangedBy(in) {
 		p.on, p.keys = !p.on, append(p.keys, in.Key)
@@ -38,7 +39,7 @@ func (j *Job) changesLaterWorkflows(in *protocol.Change) bool {
 		slices.ContainsFunc(j.workflows, func(w workflow) bool { return !w.isOpened() && w.phase != phaseDecided })
 }
 
-// inheritPause pauses a workflow that is about to be opened, if the job is paused.
+// inheritPause pauses a workflow that is about to start, if the job is paused.
 func (j *Job) inheritPause(w *workflow) {
 	if !j.pause.on || w.phase == phaseDecided {
 		return
@@ -46,7 +47,7 @@ func (j *Job) inheritPause(w *workflow) {
 	c := protocol.WorkflowChange{
 		Workflow: w.spec.Name, Change: load.Change{Action: load.Pause}, Key: j.pause.keys[len(j.pause.keys)-1],
 	}
-	j.changes = append(slices.Clip(j.changes), c) // earlier views still use the previous slice
+	j.changes = append(slices.Clip(j.changes), c) // copy, because snapshots of the job still use the previous slice
 	j.linkChanges()
 	j.config.Note(fact.PlanChanged{Job: j.id, Workflow: c.Workflow, Change: c.Change})
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
+// A user pauses the job after its first workflow has ended. The next workflow starts paused, also after a restart of
+// the gate, unless the user has resumed. The numbers 7 and 8 are idempotency keys.
 func TestAPauseBetweenWorkflowsHoldsForTheNextOne(t *testing.T) {
 	for _, isResumed := range []bool{false, true} {
 		b := running(t, func(p *Plan) {

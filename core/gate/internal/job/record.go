@@ -17,12 +17,12 @@ import (
 const recordRevision = 1
 
 // history keeps the incident record of a job: the outages and other events from which the simulator can reproduce a
-// real run. No decision depends on it, and it never asks for a checkpoint.
+// real run. No decision depends on it, and a change of it never causes a write to the ledger by itself.
 type history struct {
 	record *incident.Record // views share it, so it is replaced and never changed
 	terms  []uint64         // the managers' terms, in the order of the datacenters; 0: no manager was seen
 
-	// Not stored.
+	// The remaining fields are not stored in the ledger.
 	acceptedAt stats.Time
 	pushed     *incident.Record      // the record that clients have
 	profiles   []*ManagerProfile     // for each datacenter, the last profile whose absences were recorded
@@ -41,9 +41,9 @@ type ManagerProfile struct {
 	incident.Datacenter
 	Gap     time.Duration // time from the previous manager's last message to this manager's first
 	Standby bool          // the previous manager ran on another machine or address
-	Leaving bool
+	Leaving bool          // the manager is shutting down
 
-	Absences []incident.Event // as in protocol.ManagerHeartbeat
+	Absences []incident.Event // its workers that were silent, were lost or have left
 }
 
 // Outage is an interval in which the gate has stalled, or its ledger has failed or hung.
@@ -107,7 +107,8 @@ func (h *history) age(at stats.Time) incident.Millis {
 	return incident.MillisOf(max(at.Sub(h.acceptedAt), 0))
 }
 
-// edit replaces the record by a copy, whose events may be changed until the end of the step.
+// edit replaces the record by a copy and returns the copy. Its events may be changed until the job has handled its
+// current input.
 func (h *history) edit() *incident.Record {
 	r := *h.record
 	r.Events = slices.Clone(r.Events)
@@ -318,8 +319,8 @@ func isQueue(e incident.Event) bool {
 	return e.Ongoing && (e.Kind == incident.Queued || e.Kind == incident.QueuedForCores)
 }
 
-// recordQueued records that a start waits in the queue, and why. After a restart of the gate, the recorded reason is
-// kept until all of the job's managers have registered again.
+// recordQueued records that a start, a set of workflows that begin together, waits in the queue, and why. After a
+// restart of the gate, the recorded reason is kept until all of the job's managers have registered again.
 func (j *Job) recordQueued(q Queued, at incident.Millis) {
 	h := &j.history
 	e := incident.Event{
@@ -369,7 +370,8 @@ func (j *Job) recordResult(result *protocol.JobResult) *incident.Record {
 	return r
 }
 
-// recordManagers records the datacenters until the load begins, and each manager that replaces another.
+// recordManagers records the profile of each datacenter, which it updates until the load begins. It also records each
+// manager that replaces another.
 func (j *Job) recordManagers(at incident.Millis) {
 	h := &j.history
 	for i, name := range j.spec.Datacenters {

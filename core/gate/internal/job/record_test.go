@@ -12,11 +12,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
+// lead makes a manager with a term and a profile the leader of the datacenter "dc".
 func (b *rig) lead(term uint64, profile ManagerProfile) {
 	profile.Name = "dc"
 	b.world.Managers["dc"] = Manager{Incarnation: term, Term: term, Edition: protocol.Edition, Profile: &profile}
 }
 
+// The record of this file is the job's incident record (package incident): the notable events while the job has run.
 func TestTheRecordHasEachEventOnceAlsoAfterARestart(t *testing.T) {
 	b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })
 	b.lead(1, ManagerProfile{})
@@ -48,6 +50,7 @@ func TestTheRecordHasEachEventOnceAlsoAfterARestart(t *testing.T) {
 	require.NotRegexp(t, "secret|target|dead", string(wire.Marshal(b.history.record)))
 }
 
+// When the record is full, the changes of the backpressure level are dropped before other events.
 func TestAFullRecordDropsLevelsFirst(t *testing.T) {
 	b := running(t, nil)
 	for i := range 200 {
@@ -71,6 +74,8 @@ func TestAJobStoredWithoutARecordGetsAPartialRecord(t *testing.T) {
 	require.NotZero(t, b.history.record.Started)
 }
 
+// A step is one call of the job's state machine. The record in a status also has the outages that began after the last
+// step, although the job's own record does not have them yet.
 func TestAViewReportsConditionsThatNoStepHasSeen(t *testing.T) {
 	b := running(t, nil)
 	now := start.Add(time.Minute)
@@ -91,8 +96,8 @@ func absent(kind incident.Kind, worker string, from, until incident.Millis) inci
 	return incident.Event{Kind: kind, Worker: worker, From: unix + from, Until: unix + until, Ongoing: from == until}
 }
 
-// The event of a lost worker has the times that its manager reports, whether they arrive before or after the attempt
-// closes.
+// The event of a lost worker has the times that its manager reports, whether that report arrives before or after the
+// attempt closes.
 func TestALossHasTheTimesOfItsManagerInAnyOrderOfMessages(t *testing.T) {
 	for _, closesFirst := range []bool{false, true} {
 		b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })

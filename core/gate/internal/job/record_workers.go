@@ -12,8 +12,11 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
+// This file adds the failures of workers to a job's incident record, from which the simulator can reproduce a real run.
+//
 // The gate learns of worker failures in two ways: from the requests that close and open the workers' attempts, and from
-// the absences that managers list in their heartbeats. Only the absences include idle workers and stalls.
+// the absences (silent, lost or departed workers) that managers list in their heartbeats. Only the absences include
+// idle workers and stalls.
 
 // lossKinds returns the kinds of events in which a worker has lost its attempt.
 func lossKinds() []incident.Kind {
@@ -28,7 +31,8 @@ func idleKinds() []incident.Kind {
 // maxReporters bounds history.reportedAt.
 const maxReporters = 1 << 14
 
-// recordReports records until when the load of workers has run. Their entries may arrive much later.
+// recordReports records up to which time each worker has run load. It uses the windows of the reported entries, not the
+// present time, because entries may arrive much later.
 func (j *Job) recordReports(reports []accounting.Report) {
 	h := &j.history
 	for _, report := range pointers(reports) {
@@ -85,7 +89,7 @@ func (j *Job) leftAt(datacenter, worker string, otherwise incident.Millis) incid
 	return otherwise
 }
 
-// ageOfUnix converts a time of a manager's absences to a time of the record.
+// ageOfUnix converts a Unix time, as in a manager's absences, to the job's age at that time, as the record has it.
 func (h *history) ageOfUnix(unix incident.Millis) incident.Millis {
 	return h.age(stats.At(time.UnixMilli(int64(unix))))
 }
@@ -108,7 +112,7 @@ func (j *Job) lastSignOfLife(incarnation uint64) incident.Millis {
 // recordAttempt adds an event about an attempt's worker. It adds the event only once, although requests are repeated,
 // and although the worker may run several workflows.
 func (j *Job) recordAttempt(kind incident.Kind, stream stats.Stream, from, until incident.Millis) {
-	const sameMoment = 100
+	const sameMoment = 100 // in ms: events that are closer than this are the same event
 	e := incident.Event{
 		Kind: kind, From: from, Until: until, Datacenter: stream.Datacenter,
 		Worker: j.accounting.Of(stream).Source.Worker, Workflow: j.workflowIndex(stream.Workflow),
@@ -204,7 +208,8 @@ func (j *Job) recordAbsence(datacenter string, absence incident.Event, at incide
 	j.recordSilence(e, absence.Kind == incident.WorkerLost)
 }
 
-// recordSilence adds or updates the silence of a worker that has not lost an attempt. lost means that it was given up.
+// recordSilence adds or updates the silence of a worker that has not lost an attempt. lost means that the manager has
+// declared the worker dead.
 func (j *Job) recordSilence(e incident.Event, lost bool) {
 	h := &j.history
 	i := h.overlapping(e, incident.WorkerSilent, incident.IdleSilent, incident.IdleLost)

@@ -41,7 +41,7 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 		}
 		for _, x := range w.all() {
 			if !x.isOpened() {
-				x.split = nil // the datacenter is asked again, and returns the same split
+				x.split = nil // the datacenter is asked again for its division into shards, and returns the same one
 			}
 		}
 	}
@@ -58,8 +58,9 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 	return j, nil
 }
 
-// apply repeats the requests whose responses the gate may not have received, and the dispatches of workflows (each a
-// Start) that were under way. If the job is being stopped, managers learn that when they adopt the job.
+// apply handles Resume, the first event of a restored job. It repeats the requests whose responses the gate may not
+// have received, and the dispatches of workflows that were under way. If the job is being stopped, managers learn that
+// when they adopt (take over) the job.
 func (e Resume) apply(j *Job) {
 	if j.stage == Ended {
 		// Without this limit, every retained job would call its managers at every failover.
@@ -68,8 +69,9 @@ func (e Resume) apply(j *Job) {
 		return
 	}
 	j.accounting.Resume(e.StoredAt, j.now.Time)
-	j.lag = min(j.lag, max(-j.accounting.BehindAtMost(), 0)) // the wall clock may have made up for the lag
-	j.checkTime()                                            // the job's time may have run out while no gate ran
+	// J.lag is time that the job's clock has missed; the wall clock may have made up for it.
+	j.lag = min(j.lag, max(-j.accounting.BehindAtMost(), 0))
+	j.checkTime() // the job's time may have run out while no gate ran
 	for i, w := range j.all() {
 		switch {
 		case w.phase == phaseBlocked:
@@ -87,7 +89,8 @@ func (e Resume) apply(j *Job) {
 	}
 }
 
-// requeue queues the starts that were under way at the previous gate, once it is known that the job has time left.
+// requeue queues the workflows whose dispatch was under way at the previous gate, once it is known that the job has
+// time left.
 func (j *Job) requeue() {
 	if j.stage == Active && !j.mayBeOverdue() {
 		j.queue(j.unqueued)

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// The first release did not store when the countdown began.
+// The first release did not store when the countdown to a job's deadline began.
 func TestAJobStoredByTheFirstReleaseHasItsDeadlineFromItsStart(t *testing.T) {
 	b := running(t, nil)
 	b.countdown = countdown{}
@@ -43,7 +43,8 @@ func TestARestoredJobThatHasEndedStillPlansTheRequestsOfItsSteps(t *testing.T) {
 	require.EqualValues(t, 60, b.status().PlannedRequests)
 }
 
-// A gate keeps thousands of jobs that have ended, and their calls would delay the calls of new jobs.
+// A restarted gate does not tell datacenters again that a job has ended long ago. It keeps thousands of ended jobs, and
+// the calls for them would delay the calls for new jobs.
 func TestALongPastEndIsNotResentToDatacentersWithCompleteResults(t *testing.T) {
 	b := running(t, nil)
 	b.settle(b.entry(true), Request{b.result(protocol.EndCompleted)})
@@ -54,7 +55,8 @@ func TestALongPastEndIsNotResentToDatacentersWithCompleteResults(t *testing.T) {
 	require.Empty(t, b.done[len(b.done)-1].Calls)
 }
 
-// Otherwise the gate would crash at the job's end, and again after each restart.
+// A stored job with an invalid final state is refused. Otherwise the gate would crash at the job's end, and again after
+// each restart.
 func TestAJobWithADamagedEndIsNotRestored(t *testing.T) {
 	b := running(t, nil)
 	b.ending.state = protocol.JobPartial + 1
@@ -87,6 +89,8 @@ func TestTheDeadlineOfARestoredJobGoesByTheClockOfItsWorkers(t *testing.T) {
 	}
 }
 
+// A gate restarts with a clock that is an hour ahead, and then starts a second workflow. The start of that workflow's
+// plan must not be corrected for the clock's error a second time.
 func TestAWorkflowThatAGateWithAWrongClockHasOpenedStartsWhenItWasOpened(t *testing.T) {
 	b := running(t, func(p *Plan) {
 		w := p.Spec.Workflows[0]

@@ -17,7 +17,7 @@ func (j *Job) takeResult(in protocol.Result) error {
 	if x == nil {
 		return rpc.Errorf(rpc.NotFound, "job %s has no workflow %q in datacenter %q", j.id, in.Workflow, in.Datacenter)
 	}
-	after, verdict, held := x.merge(in, Token)
+	after, verdict, held := x.merge(in, Token) // held says that in replaces the result kept so far
 	j.config.Note(fact.ResultIn{
 		Job: j.id, Workflow: in.Workflow, Datacenter: in.Datacenter,
 		Token: in.Token, Incarnation: in.Incarnation, Count: in.Count, Send: in.Send,

@@ -10,8 +10,8 @@ import (
 func (j *Job) isStored() bool { return j.now.Stored >= j.accounting.Pushes.Last() }
 
 // retain decides how long an ended job is kept: for Config.Retention after this gate has stored its end, and until
-// every subscriber has all pushes. Subscribers get half of PushTimeout, which is enough for any subscriber that still
-// responds.
+// every subscriber has all pushes. A subscriber that is still behind gets a further half of Config.PushTimeout, which
+// is enough for any subscriber that still responds.
 func (j *Job) retain() {
 	now := j.now.Time
 	if !j.isStored() {

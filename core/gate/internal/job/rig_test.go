@@ -19,16 +19,16 @@ import (
 
 var start = stats.At(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 
-// rig is a test fixture: a job with a ledger, and the state that its driver would have.
+// rig is a test fixture: a job with a ledger, and the state that its driver, the gate's task for the job, would have.
 type rig struct {
 	*Job
 	t      require.TestingT
 	plan   *Plan
-	seen   roletest.Recorder
-	world  Now
-	starts []*Start
-	pushes map[uint64]pushlog.Record
-	done   []Effects // the effects of all steps
+	seen   roletest.Recorder         // records the job's facts and log
+	world  Now                       // the time and the gate's conditions, passed to each step
+	starts []*Start                  // the sets of workflows that the job has queued
+	pushes map[uint64]pushlog.Record // the pushes in the ledger, by number
+	done   []Effects                 // the effects of all steps
 }
 
 func goodPlan() *Plan {
@@ -80,7 +80,7 @@ func (b *rig) step(e Event) Effects {
 	return effects
 }
 
-// settle steps events, and then a tick, as a driver does.
+// settle passes each event to the job, and then a Tick, as a driver does.
 func (b *rig) settle(events ...Event) {
 	for _, e := range append(events, Tick{}) {
 		b.step(e)
@@ -116,7 +116,7 @@ func (b *rig) restore(state []byte) *Job {
 	return j
 }
 
-// split returns the manager's response to the dispatch of the newest start.
+// split returns the manager's response to the dispatch of the newest start: how it has split the load over workers.
 func (b *rig) split() Split { return b.splitOf(b.starts[len(b.starts)-1].Shares[0]) }
 
 // splitOf is like split, but for any share of the newest start.
@@ -135,6 +135,7 @@ func (b *rig) stream() stats.Stream {
 	return stream
 }
 
+// closing returns the manager's request to close the current attempt, because its worker is dead.
 func (b *rig) closing() *protocol.CloseStream {
 	return &protocol.CloseStream{
 		Stream: b.stream(), Token: Token, Worker: "w", Incarnation: 9, Reason: "dead",
@@ -142,6 +143,7 @@ func (b *rig) closing() *protocol.CloseStream {
 	}
 }
 
+// successor returns the manager's request to open the attempt after the current attempt.
 func (b *rig) successor() *protocol.NextAttempt {
 	return &protocol.NextAttempt{
 		Stream: b.stream(), Token: Token, Worker: "w", Incarnation: 9, Cores: 2, Term: b.world.Managers["dc"].Term,

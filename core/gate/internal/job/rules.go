@@ -23,6 +23,8 @@ type Decision struct {
 // Decisions yields what the job's managers have to know now.
 func (j *Job) Decisions() iter.Seq[Decision] {
 	return func(yield func(Decision) bool) {
+		// x is a datacenter's share of the workflow w. It is involved if its manager may have allocated cores for it,
+		// opened if it has attempts, and whole if all its results have arrived.
 		for w, x := range j.shares {
 			d := Decision{Datacenter: x.datacenter}
 			switch {
@@ -65,7 +67,7 @@ func (j *Job) NeedsStart() bool {
 	})
 }
 
-// CheckRestored asserts what holds before the first step of a job.
+// CheckRestored checks the invariants of a restored job, before its first step.
 func (j *Job) CheckRestored(r *duty.Rules) {
 	if j.stage == Stopping && j.ending.until < j.restoredAt.Add(j.config.CancelWait) {
 		r.Fail("a restored job waits again for its load to stop", "job %s waits for %v, expected at least %v", j.id,
@@ -137,6 +139,7 @@ func (j *Job) CheckTick(r *duty.Rules) (due stats.Time) {
 	return due
 }
 
+// checkRulesOf checks the invariants of one share.
 func (j *Job) checkRulesOf(r *duty.Rules, x *share) {
 	if x.whole {
 		return

@@ -34,13 +34,15 @@ func FuzzStep(f *testing.F) {
 	f.Fuzz(rapid.MakeFuzz(searchStep))
 }
 
+// searchStep applies random events to a job. machine is the state machine that models the job's surroundings: its
+// driver (the gate's task for the job), the ledger, clients, managers and workers.
 func searchStep(t *rapid.T) {
 	m := newMachine(t)
 	t.Repeat(m.actions())
 	m.checkEnd(t)
 }
 
-// checkStep checks one step, which began in a stage and a state.
+// checkStep checks the effects e of one step. stage and state are the job's stage and state before the step.
 func (m *machine) checkStep(stage Stage, state protocol.JobState, e Effects) {
 	t := m.t
 	require.True(t, m.stage >= stage || m.stage == Ended && stage == Kept, "from stage %d to %d", stage, m.stage)

@@ -29,7 +29,7 @@ type phase uint8
 const (
 	phaseBlocked phase = iota // it waits for other workflows
 	phaseStarted              // its start is queued or under way, or its load runs
-	// A first datacenter has completed its part, and the gate waits for the other datacenters.
+	// phaseCompleting means that at least one datacenter has completed its part, and the gate waits for the rest.
 	phaseCompleting
 	phaseDecided // its end is decided
 )

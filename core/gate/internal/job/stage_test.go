@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// journeys lists every allowed transition, independently of next.
+// journeys lists the states that may follow each state of a job, independently of the function allowed.
 var journeys = map[protocol.JobState]string{
 	protocol.JobUnknown:     "",
 	protocol.JobSubmitted:   "QUEUED DISPATCHING FAILED CANCELLED TIMEOUT",
@@ -25,7 +25,7 @@ var journeys = map[protocol.JobState]string{
 	protocol.JobPartial:     "",
 }
 
-func TestJobsGoOnlyWhereTheirStateAllowsAndNeverLeaveAnEnd(t *testing.T) {
+func TestOnlyListedTransitionsAreAllowedAndNoneFromATerminalState(t *testing.T) {
 	states := protocol.JobPartial + 2 // includes an unknown state
 	for from := range states {
 		for to := range states {
@@ -38,7 +38,7 @@ func TestJobsGoOnlyWhereTheirStateAllowsAndNeverLeaveAnEnd(t *testing.T) {
 	}
 }
 
-func TestEveryStateLeadsToAnEnd(t *testing.T) {
+func TestEveryUnfinishedJobCanFailTimeOutOrBeCancelled(t *testing.T) {
 	for from := protocol.JobSubmitted; from < protocol.JobCompleted; from++ {
 		for _, end := range []protocol.JobState{protocol.JobFailed, protocol.JobCancelled,
 			protocol.JobTimeout} {

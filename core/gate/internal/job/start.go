@@ -14,8 +14,8 @@ import (
 )
 
 // Start is a set of workflows that wait in the queue together, and begin together. When they have their turn, the
-// driver asks one datacenter after another for a split: how it divides its share of a workflow over its workers. A
-// Start is immutable.
+// driver (the gate's task for this job) asks one datacenter after another for a split: how it divides its share of a
+// workflow over its workers. A Start is immutable.
 type Start struct {
 	Workflows []int   // by their positions in the job
 	Shares    []Share // datacenters are in the same order for all jobs, so that no two jobs wait for each other's cores
@@ -82,6 +82,7 @@ func (j *Job) describe(s *Start) {
 	s.Cores = max(s.Cores, 1)
 }
 
+// apply records a start's position in the queue and why it waits, and tells the client if that has changed.
 func (e Queued) apply(j *Job) {
 	if j.stage != Active {
 		return
@@ -116,6 +117,7 @@ func (e Queued) apply(j *Job) {
 	j.pushStatus()
 }
 
+// apply marks a share as dispatched, and responds with the Dispatch message for its manager.
 func (e Turn) apply(j *Job) {
 	if j.stage != Active {
 		j.answer(nil, ErrNotActive)
@@ -132,7 +134,7 @@ func (e Turn) apply(j *Job) {
 		Deadline: j.left(), Manager: x.manager,
 		Clock: j.readClock(x.datacenter), WarmUp: j.spec.WarmUp, Owner: j.config.Owner,
 	}, nil)
-	if !j.countdown.runs {
+	if !j.countdown.runs { // the deadline is not running yet, so it needs no adjustment when it is sent
 		j.effects.Answer.Made = 0
 	}
 }
@@ -200,8 +202,8 @@ func (j *Job) giveUp(x *share, why error) {
 	j.config.Log().Warn("share not dispatched", "job", j.id, "datacenter", x.datacenter, "why", x.refused)
 }
 
-// open opens the first attempt of every shard of every split: from here on entries count. A split stays valid when its
-// manager was replaced since: the successor has adopted it.
+// open opens the first attempt of every shard of every split. From here on, the gate accepts their entries. A split
+// stays valid if its manager has since been replaced, because the new manager has adopted it.
 func (j *Job) open(s *Start) {
 	j.missingSince = 0
 	for _, i := range s.Workflows {
@@ -270,7 +272,7 @@ func (j *Job) openCall(x *share) Call {
 }
 
 // measureRule returns which requests of an opened share are measured. The warm-up counts from the job's first load, so
-// a later workflow has only what is left of it.
+// a workflow that starts later gets only the rest of the warm-up.
 func (j *Job) measureRule(x *share) *measured.Rule {
 	if !j.spec.Measure || !x.isOpened() {
 		return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
+// A split is a manager's response to a dispatch: it divides the datacenter's share of a workflow among the workers.
 func TestTheShardsOfASplitMustAddUpToTheShare(t *testing.T) {
 	spec := goodPlan().Spec.Workflows[0]
 	split := func() *protocol.Split {
@@ -54,7 +55,7 @@ func TestSharesAreEqualPartsOfThePlan(t *testing.T) {
 }
 
 // A job that ends frees its request definitions, while a dispatch that needs them may be on its way to a datacenter.
-func TestADispatchKeepsWhatTheEndOfItsJobDrops(t *testing.T) {
+func TestADispatchKeepsItsTargetAfterItsJobEnds(t *testing.T) {
 	b := accepted(t, nil)
 	dispatch := b.step(Turn{b.starts[0].Shares[0]}).Answer.Body.(*protocol.Dispatch)
 	b.settle(Request{&protocol.Cancel{}})

@@ -8,14 +8,14 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// verdict is how a datacenter's result was judged.
+// verdict says how a datacenter's result relates to the statement that the gate already has.
 type verdict string
 
 const (
 	verdictNew        verdict = "new"
 	verdictChanged    verdict = "changed"     // a later statement replaces the earlier statement
 	verdictDuplicate  verdict = "duplicate"   // identical, resent by the manager: suppressed
-	verdictNetwork    verdict = "network"     // identical, with the same send number: duplicated by the network
+	verdictNetwork    verdict = "network"     // identical, even in its count of resends: duplicated by the network
 	verdictSuperseded verdict = "superseded"  // earlier than the statement that is held
 	verdictConflict   verdict = "conflict"    // the same result number, but different content
 	verdictStale      verdict = "stale token" // sent under an earlier fencing token
@@ -68,7 +68,7 @@ func (s statement) compare(t statement) int {
 	)
 }
 
-// digestOf returns the digest of a result without its send number.
+// digestOf returns the digest of a result without its field Send, the number of the transmission.
 func digestOf(r protocol.Result) uint64 {
 	r.Send = 0
 	return digest.Of(&r)

@@ -9,8 +9,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-const owner = 5 // the job's token in these tests
+const owner = 5 // the job's fencing token in these tests
 
+// said returns a datacenter's result for a workflow. count numbers the manager's statements, and send numbers the
+// transmissions of one statement.
 func said(count, send uint64, state protocol.EndState) protocol.Result {
 	return protocol.Result{
 		Job: "j", Workflow: "wf", Datacenter: "dc", Token: owner, Incarnation: 2, Count: count,
@@ -24,7 +26,7 @@ func TestVerdictsOnASecondResult(t *testing.T) {
 		name   string
 		second func() protocol.Result
 		want   verdict
-		holds  bool
+		holds  bool // the second result replaces the first
 	}{
 		{"the same sending", func() protocol.Result { return first }, verdictNetwork, false},
 		{"the same, sent again", func() protocol.Result { return said(3, 2, protocol.EndCompleted) },

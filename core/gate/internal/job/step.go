@@ -47,18 +47,20 @@ type Manager struct {
 type Event interface{ apply(*Job) }
 
 type (
-	// Tick makes the job do what follows from earlier events, and what is due by now. The driver sends it when no
-	// other event is queued: after other events, when a condition in Now has changed, and at Effects.Wake.
+	// Tick makes the job do what follows from earlier events, and what is due by now. The driver, the gate's task that
+	// calls Step, sends it when no other event is queued: after other events, when a condition in Now has changed, and
+	// at Effects.Wake.
 	Tick struct{}
 	// Submitted is a submission with the job's idempotency key. It gets its response once the job is stored. If Refusal
 	// is set, that is the response.
 	Submitted struct {
-		Known   bool
+		Known   bool // the idempotency key was known before
 		Refusal error
 	}
 	// Request is a call about the job, by a client or a manager.
 	Request struct{ wire.Message }
-	// Stop is a cancellation that other nodes have kept, because no gate could store it. It gets no response.
+	// Stop is a cancellation that no gate could store at the time, and that other nodes have remembered and now report.
+	// It gets no response.
 	Stop struct{ Reason string }
 	// Change is a client's request to change the load. Admit gets the job's specification with the new rate, and
 	// returns an error to refuse the change, or nil to let it be made.
@@ -70,19 +72,22 @@ type (
 	Entries struct {
 		Datacenter string
 		Reports    []accounting.Report
-		Sent       stats.Time         // when the reports were sent, by the window clock; 0: not known
+		Sent       stats.Time         // send time, by the clock that numbers the workers' windows; 0: not known
 		Complete   *protocol.Complete // set instead of Reports
 	}
-	// Queued says why a Start waits. Missing means that a datacenter is absent, or has too few cores.
+	// Queued says why a Start, a set of workflows that begin together, waits in the queue. Place is its position there.
+	// Missing means that a datacenter is absent, or has too few cores.
 	Queued struct {
 		Start   *Start
 		Place   uint32
 		Why     string
 		Missing bool
 	}
-	// Turn says that a share's manager is about to be called. The response is the protocol.Dispatch to send.
+	// Turn says that a share has its turn: the gate is about to dispatch it to its manager. The response is the
+	// protocol.Dispatch to send.
 	Turn struct{ Share Share }
-	// Split is the final outcome of a dispatch. The response is an error if the share has to be dispatched again.
+	// Split is the final outcome of a dispatch: how the manager has divided the share into shards. The response is an
+	// error if the share has to be dispatched again.
 	Split struct {
 		Start   *Start
 		Share   Share

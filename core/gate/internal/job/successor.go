@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
+// checkToken refuses a request whose fencing token is stale.
 func (j *Job) checkToken(token uint64) error {
 	if token < Token {
 		return rpc.Errorf(rpc.NotOwner, "token %d is stale, job %s has %d", token, j.id, Token)
@@ -19,7 +20,7 @@ func (j *Job) checkToken(token uint64) error {
 	return nil
 }
 
-// checkTerm refuses a request of a deposed manager, which does not know what its successor has done since.
+// checkTerm refuses a request of a deposed manager, which does not know what the new leader has done since.
 func (j *Job) checkTerm(datacenter string, term uint64) error {
 	if j.now.Managers[datacenter].Term == term {
 		return nil
@@ -39,8 +40,8 @@ func (j *Job) catchUp(stream stats.Stream, elapsed time.Duration) {
 	}
 }
 
-// closeAttempt closes the attempt of a worker that its manager gave up, or that left. The response says whether another
-// attempt may run the remainder of its plan.
+// closeAttempt closes the attempt of a worker that has left, or that its manager has declared lost. The response says
+// whether another attempt may run the rest of its plan.
 func (j *Job) closeAttempt(in *protocol.CloseStream) (*protocol.StreamClosed, error) {
 	if err := cmp.Or(j.checkToken(in.Token), j.checkTerm(in.Stream.Datacenter, in.Term)); err != nil {
 		return nil, err
@@ -134,6 +135,7 @@ func (j *Job) openSuccessor(in *protocol.NextAttempt) (*protocol.NextOpened, err
 	return j.nextOpened(next), nil
 }
 
+// nextOpened returns the response that tells a manager where in its plan the new attempt begins.
 func (j *Job) nextOpened(next stats.Stream) *protocol.NextOpened {
 	plan, elapsed := j.accounting.Elapsed(next, j.now.Time)
 	opened := &protocol.NextOpened{Attempt: next.Attempt, Elapsed: elapsed}
@@ -143,11 +145,13 @@ func (j *Job) nextOpened(next stats.Stream) *protocol.NextOpened {
 	return opened
 }
 
-// takeRefused takes the counts of a worker whose entries were refused, which may exceed what was applied.
+// takeRefused records the total counts of a worker whose entries the gate has refused. They may exceed the counts of
+// the entries that were applied.
 func (j *Job) takeRefused(in *protocol.Refused) error {
 	source := stats.Source{Worker: in.Worker, Incarnation: in.Incarnation}
 	if a := j.accounting.Of(in.Stream); a.Source == source && !a.Closed && !a.Final {
-		// A displaced worker stops by itself, possibly before its manager has had the stream closed.
+		// A worker whose name a later process has taken stops by itself, possibly before its manager has asked the gate
+		// to close the stream.
 		return rpc.Errorf(rpc.Busy, "stream %v is not closed yet", in.Stream)
 	}
 	counts := stats.Statement{Stream: in.Stream, Cumulative: in.Cumulative, Position: in.Position}

@@ -17,7 +17,8 @@ func TestALongTextIsCutAtACharacter(t *testing.T) {
 	require.Equal(t, "a...", textfmt.Shorten("aäöü", 5), "half of a character is left out")
 }
 
-// A manager may report anything. What the gate passes on must fit in a message, or no client gets any later push.
+// A manager may report texts of any length. What the gate passes on must fit in a message, or no client gets any later
+// push.
 func TestPushesFitInAMessageWhateverAManagerReports(t *testing.T) {
 	b, long := running(t, nil), strings.Repeat("x", 5<<20)
 	closing, result := b.closing(), b.result(protocol.EndFailed)

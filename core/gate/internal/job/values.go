@@ -80,8 +80,8 @@ func (j *Job) provide(w *workflow) {
 	})
 }
 
-// withProvidedSecrets adds the credentials among some provided values to the secrets of a target. A worker cannot
-// recognize them once they are filled in.
+// withProvidedSecrets adds the named values that are credentials to the secrets of a target. A worker cannot recognize
+// them once they are substituted into the target.
 func (j *Job) withProvidedSecrets(t load.Target, names []string) load.Target {
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		v, _ := j.values.lookup(name)
@@ -98,7 +98,7 @@ func (j *Job) withProvidedSecrets(t load.Target, names []string) load.Target {
 	return t
 }
 
-// fillTarget fills in a workflow's target. It returns what is missing or invalid.
+// fillTarget substitutes the job's values into a workflow's target. It returns what is missing or invalid, or "".
 func (j *Job) fillTarget(w *workflow) (wrong string) {
 	var used []string
 	target, missing := w.shares[0].spec.Target.FillProvided(func(name string) (load.Value, bool) {

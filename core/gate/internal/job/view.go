@@ -19,13 +19,14 @@ type View struct {
 	Stage      Stage
 	Spec       *protocol.JobSpec // without request definitions
 	AcceptedAt stats.Time
-	Awaited    []string           // datacenters that have run load of a job that has ended, and owe their results
-	Base       protocol.JobStatus // without the fields that change continuously; see Status
+	// Datacenters that have run load of a job that has ended, and whose results are still missing.
+	Awaited []string
+	Base    protocol.JobStatus // without the fields that change continuously; see Status
 
-	lag      time.Duration
+	lag      time.Duration // how much of the job's age its clock has missed, as during a suspension
 	totals   *accounting.Totals
 	observer accounting.Observer
-	record   *incident.Record
+	record   *incident.Record // the job's incident record
 }
 
 // View returns the job as it is now.

@@ -15,6 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
+// In these tests, b is a rig, the fixture with one job. second changes the job's plan by adding a workflow that waits
+// for the first, and longer by making the load last 40 s.
 func TestAJobIsQueuedOnlyWhileNoWorkflowIsBeingDispatched(t *testing.T) {
 	b := accepted(t, second)
 	b.settle(Turn{b.starts[0].Shares[0]})
@@ -57,7 +59,7 @@ func TestTheQueueWaitIsShorterOnlyWhileADatacenterIsAbsentOrTooSmall(t *testing.
 	require.Equal(t, time.Hour, b.status().MaxWait)
 }
 
-// deadlinesSent counts the messages with the deadline, and forgets all effects.
+// deadlinesSent counts the calls that sent the job's deadline to a manager, and clears the recorded effects.
 func (b *rig) deadlinesSent() (n int) {
 	for _, effects := range b.done {
 		for _, call := range effects.Calls {
@@ -87,6 +89,7 @@ func TestManagersOfAWaitingJobGetItsDeadlineTwicePerDeadline(t *testing.T) {
 	require.Equal(t, 1, b.deadlinesSent(), "the gate before may not have sent it")
 }
 
+// Each case names what is due next. "attendance" is the check whether any client still follows the job.
 func TestATickWakesAtTheNextThingThatIsDue(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Plan)
@@ -128,6 +131,7 @@ func TestACancelReplacesAFailureWithoutWaitingLongerOrEndingTwice(t *testing.T) 
 	require.Equal(t, protocol.JobCancelled, b.state)
 }
 
+// Time passes while a message waits to be sent: it is subtracted from remaining times, and added to elapsed times.
 func TestMessagesAgeWhileTheyWaitToBeSent(t *testing.T) {
 	adopt := func(left, first, later time.Duration, ended bool) *protocol.Adopt {
 		return &protocol.Adopt{Deadline: left, Ended: ended, Shares: []protocol.AdoptedShare{{
@@ -196,7 +200,7 @@ func TestEveryStoredFieldIsRestored(t *testing.T) {
 	full := fieldtest.Full[Job](empty, Config{}, Effects{}, Now{}, protocol.WorkflowSpec{}, protocol.JobSpec{})
 	restored := &Job{accounting: empty}
 	require.NoError(t, wire.UnmarshalStored(wire.Marshal(full), restored))
-	// These fields are not stored: they follow from the plan, or only one gate knows them.
+	// These fields are not stored: they follow from the plan, or they matter only to the gate process that set them.
 	w, x := &full.workflows[0], &full.workflows[0].shares[0]
 	w.spec, w.place, w.progress, x.job, x.datacenter, x.manager = nil, 0, progressMark{}, "", "", 0
 	full.id, full.spec, full.acceptedAt, full.stage, full.withheld, full.attendance = "", nil, 0, 0, false, attendance{}

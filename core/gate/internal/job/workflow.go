@@ -18,9 +18,9 @@ type workflow struct {
 	phase        phase
 	openedAt     stats.Time        // when the workflow's attempts were opened
 	openedBehind time.Duration     // how far the clock of the workers was behind openedAt
-	end          protocol.EndState // set once the workflow is decided
+	end          protocol.EndState // set once the workflow is decided, that is, its outcome is final
 	timedOut     bool              // the workflow was decided because time was up
-	firstWholeAt stats.Time        // when phaseCompleting began
+	firstWholeAt stats.Time        // when the first share became whole, which began phaseCompleting
 	revision     uint64            // revision of the aggregated result; 0 until there is one
 	shares       []share
 
@@ -51,6 +51,7 @@ type share struct {
 	refused  string          // why it was not dispatched, once that is final
 	invalid  bool            // it was refused as invalid
 	attempts []uint64        // number of each shard's current attempt; empty until attempts are opened
+	// The datacenter's latest result.
 	statement
 	whole    bool // the result names the current attempts, and each has its final entry or is closed
 	included bool // the workflow's aggregated result includes this share
@@ -140,7 +141,8 @@ func (x *share) isOpened() bool   { return len(x.attempts) > 0 }
 func (x *share) isAwaited() bool  { return x.isOpened() && !x.whole }
 
 // isCut reports whether the datacenter has stopped its load before the end of the plan. Either this gate requested the
-// stop, or the deadline passed while no gate ran, or a lost gate had a cancellation; see stopUnstored.
+// stop, or the deadline passed while no gate ran, or an earlier gate sent a cancellation that it could not store; see
+// stopUnstored.
 func (x *share) isCut() bool {
 	return x.whole && slices.ContainsFunc(x.result.Attempts, func(a protocol.AttemptEnd) bool {
 		return a.State == protocol.EndStopped
@@ -170,8 +172,9 @@ func (j *Job) isRunning() bool {
 	return false
 }
 
-// countsDown reports whether the deadline may count. A workflow that was given up holds its cores while its engine
-// hangs, so the other workflows must not wait for cores beyond the deadline.
+// countsDown reports whether the countdown to the job's deadline may run. It may while load runs, and also while
+// workflows wait behind a workflow that was given up: that workflow holds its cores while its engine hangs, and the
+// waiting workflows must not wait for cores beyond the deadline.
 func (j *Job) countsDown() bool {
 	hasGivenUp, hasUndecided := false, false
 	for _, w := range j.all() {
@@ -220,7 +223,7 @@ func (j *Job) dependencies(w *workflow) (complete bool, broken *workflow) {
 	return complete, nil
 }
 
-// skip decides a workflow that never started.
+// skip gives a workflow that never started its final outcome.
 func (j *Job) skip(w *workflow, end protocol.EndState, why string) {
 	j.degrade(fmt.Sprintf("workflow %s did not start: %s", w.spec.Name, why))
 	j.conclude(w, end, why)

@@ -22,7 +22,7 @@ type Log struct {
 	kept      []loggedPush
 	bytes     int            // the total size of the kept pushes; see loggedPush.size
 	missed    []missedWindow // windows in dropped pushes, by number
-	stored    stored
+	stored    stored         // which pushes the ledger has
 }
 
 // loggedPush is an encoded push, and the counts of its windows.
@@ -43,9 +43,9 @@ const windowCountsSize = 320
 // size returns the approximate size of the push in memory, in bytes.
 func (p *loggedPush) size() int { return len(p.encoded) + len(p.windows)*windowCountsSize }
 
-// These constants bound how many windows of dropped pushes are remembered, in one revision each: as many as take a
-// sixteenth of the log's bytes, and at least minMissed. Beyond that the oldest are forgotten, and a gap that begins so
-// far back understates its counts; the client sees from the totals by how much.
+// These constants bound how many windows of dropped pushes are remembered, in one revision each: as many as fit into
+// 1/missedShare of the log's maxBytes, and at least minMissed. Beyond that the oldest are forgotten, and a gap that
+// begins so far back understates its counts; the client sees from the totals by how much.
 const (
 	missedShare = 16
 	minMissed   = 1024

@@ -18,7 +18,7 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// windowOf returns a window whose counts are different for each k and revision.
+// windowOf returns a window whose counts are different for each window number k and revision.
 func windowOf(k int64, revision uint32) stats.Window {
 	return stats.Window{K: k, Revision: revision, Parts: []stats.Part{
 		{Datacenter: "dc", Workflow: "wf", Tally: stats.Tally{Counts: stats.Counts{OK: uint64(k)*100 +
@@ -52,6 +52,7 @@ func TestPushesAreNumberedFromOneWithoutHoles(t *testing.T) {
 	require.Len(t, l.kept, 2)
 }
 
+// A gap is a push that names the range of pushes that the log has dropped, and has the counts of their windows.
 func TestAGapReplacesTheDroppedPushes(t *testing.T) {
 	l := New("j", 2, 1<<20)
 	for _, w := range []stats.Window{windowOf(1, 1), windowOf(2, 1), windowOf(1, 2), windowOf(3, 1),
@@ -74,7 +75,7 @@ func TestAGapReplacesTheDroppedPushes(t *testing.T) {
 }
 
 // Whatever a subscriber's position and however much it takes at a time, it gets every push number once and in order, or
-// a gap that names it. It ends up with the same windows as a subscriber that got every push.
+// a gap that covers that number. It ends up with the same windows as a subscriber that got every push.
 func TestEverySubscriberGetsEveryNumberOnceOrAGap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		bound := rapid.IntRange(1, 6).Draw(t, "bound")
@@ -131,7 +132,7 @@ func TestEverySubscriberGetsEveryNumberOnceOrAGap(t *testing.T) {
 	})
 }
 
-func TestWhatIsRememberedOfLostPushesIsBounded(t *testing.T) {
+func TestTheWindowsKeptFromDroppedPushesAreBounded(t *testing.T) {
 	l := New("j", 1, 1<<20)
 	for k := int64(1); k <= 2*minMissed+2; k++ { // one push stays in the log, and one exceeds the bound
 		l.Add(&protocol.Push{Windows: []stats.Window{windowOf(k, 1)}})
@@ -142,7 +143,7 @@ func TestWhatIsRememberedOfLostPushesIsBounded(t *testing.T) {
 	require.Equal(t, int64(2*minMissed+1), gap.Windows[minMissed-1].K, "the newest are remembered")
 }
 
-// Where entries arrive one by one, a window has many revisions: they must not displace other windows.
+// If a window's entries arrive one by one, it has many revisions. They must not displace other windows.
 func TestRevisionsOfOneWindowAreRememberedOnce(t *testing.T) {
 	l := New("j", 1, 1<<20)
 	for k := int64(1); k <= 3; k++ {
@@ -205,8 +206,8 @@ func TestAResultThatIsTooLargeForAMessageKeepsItsSums(t *testing.T) {
 	require.EqualValues(t, 9, r.Books.Sum.Planned)
 }
 
-// Whenever a log is stored, the restored log gives every client the same pushes and gaps, and has only the records that
-// it needs.
+// Whenever a log is stored, the restored log gives every client the same pushes and gaps, and no needless record stays
+// in the store.
 func TestARestoredPushLogAnswersTheSame(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := New("j", rapid.IntRange(1, 6).Draw(t, "bound"), 1<<20)
@@ -242,7 +243,7 @@ func TestARestoredPushLogAnswersTheSame(t *testing.T) {
 	})
 }
 
-func TestAnAggregateThatIsTooLargeForAMessageKeepsItsSums(t *testing.T) {
+func TestAWorkflowResultThatIsTooLargeForAMessageKeepsItsSums(t *testing.T) {
 	causes := make(stats.Causes, 10_000)
 	for i := range causes {
 		causes[i].Example = strings.Repeat("x", 300)
@@ -276,8 +277,8 @@ func TestALoggedResultLosesItsFailuresFirstAndItsWorkflowsLast(t *testing.T) {
 	large := strings.Repeat("x", resultLimit)
 	for _, c := range []struct {
 		workflow protocol.WorkflowResult
-		left     []protocol.WorkflowResult
-		lost     string
+		left     []protocol.WorkflowResult // the workflow results that remain
+		lost     string                    // what the message names as left out
 	}{
 		{
 			protocol.WorkflowResult{Failures: stats.Failures{{Step: large}}}, make([]protocol.WorkflowResult, 1),
@@ -292,7 +293,7 @@ func TestALoggedResultLosesItsFailuresFirstAndItsWorkflowsLast(t *testing.T) {
 	}
 }
 
-func TestABatchIsBoundedInBytesWithItsGapAndCountAgreesWithIt(t *testing.T) {
+func TestTheByteLimitOfABatchIncludesItsGapAndCountMatchesAfter(t *testing.T) {
 	l := New("j", 3, 1<<20)
 	for range 5 {
 		l.Add(&protocol.Push{Job: "j"})

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Record is a push as a ledger has it. Without Encoded, it is to be removed.
+// Record is a push in the form in which a ledger stores it. A Record with an empty Encoded tells the ledger to delete
+// that push.
 type Record struct {
 	Number  uint64
 	Encoded string
@@ -21,8 +22,9 @@ type stored struct {
 	through uint64 // the newest stored push
 }
 
-// Changes returns the records to write to the ledger since the previous call. For a push that was dropped from the log,
-// the ledger keeps only the window counts that a gap has to list.
+// Changes returns the records that have changed since the previous call, to be written to the ledger. For a push that
+// was dropped from the log, the ledger keeps only the counts of its windows. A client that has missed the push gets
+// these counts instead, in a protocol.Gap.
 func (l *Log) Changes() (changes []Record) {
 	s, dropped, oldest := l.stored, map[uint64][]protocol.WindowCounts{}, l.first
 	for _, m := range l.missed {

@@ -33,7 +33,7 @@ func (q *Queue) Drop(j *Job) {
 	q.Update()
 }
 
-// Restore gives a restored job the targets that it had at the previous gate.
+// Restore gives a restored job the targets, the services under load, that it had reserved at the previous gate.
 func (q *Queue) Restore(j *Job) { q.noteTaken(q.take(j)) }
 
 // Release frees the targets of a job that has ended.
@@ -47,7 +47,7 @@ func (q *Queue) Release(j *Job) {
 	q.Update()
 }
 
-// Turn reports whether a start has its turn, and must now request cores. If not, it returns the start's place in the
+// Turn reports whether a start has its turn, and must now request cores. If not, it returns the start's position in the
 // queue and why it waits. missing is true if one of its datacenters is absent or too small.
 func (q *Queue) Turn(s *Start) (has bool, place uint32, why string, missing bool) {
 	if s.place <= 1 {
@@ -137,7 +137,7 @@ func (q *Queue) Update() {
 			queued.Place, queued.Why = s.place, string(s.why)
 			q.Note(queued)
 		}
-		if s.changed { // do not wake a start whose place alone has changed, or each removal would wake all starts
+		if s.changed { // do not wake a start if only its position has changed, or each removal would wake all starts
 			s.Wake()
 		}
 	}

@@ -16,7 +16,7 @@ import (
 func watched() (q *Queue, starts []*Start, woken func() string) {
 	q, jobs := roomy(), ""
 	for i := range uint64(3) {
-		s := line(i, 0, 1, "x")
+		s := line(i, 0, 1, "x") // the start of the i-th job: priority 0, one core, in datacenter "x"
 		s.Wake = func() { jobs += s.Job.ID }
 		starts = append(starts, s)
 		q.Add(s)
@@ -31,7 +31,7 @@ func watched() (q *Queue, starts []*Start, woken func() string) {
 func TestOnlyTheStartsThatAChangeAffectsAreWoken(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(q *Queue, a *Start)
-		woken  string
+		woken  string // the IDs of the jobs that are woken, in order
 	}{
 		"nothing changes":      {func(q *Queue, _ *Start) { q.RoomChanged() }, ""},
 		"the first is removed": {(*Queue).Remove, "b"},
@@ -80,7 +80,9 @@ func TestATargetBecomesExclusiveOnceOneOfItsJobsDoesNotShare(t *testing.T) {
 	require.True(t, c.excludes("t", sharing))
 }
 
-func TestTheTurnsOfGroupsAreBounded(t *testing.T) {
+// The queue takes turns between groups of jobs, such as the jobs of one owner. It remembers when each group last had
+// its turn, for at most MaxGroups groups.
+func TestTheQueueRemembersABoundedNumberOfGroups(t *testing.T) {
 	var q Queue
 	for i := range MaxGroups + 1 {
 		q.Serve(fmt.Sprint(i))

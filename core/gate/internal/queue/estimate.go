@@ -68,7 +68,7 @@ func intersect(a, b []string) bool {
 
 // StartsIn estimates, by id, the time until each job starts that has not run yet. waiting returns the booking of a job
 // that has not run yet, and false for other jobs. Jobs that wait for an absent or too small datacenter get no estimate.
-// A job whose managers are being asked for cores keeps its estimate, since no cores may be free.
+// A job whose managers are being asked for cores still gets an estimate, because they may have none free.
 func (q *Queue) StartsIn(running []Booking, waiting func(*Job) (Booking, bool)) map[string]time.Duration {
 	var queued []Booking
 	for _, s := range q.starts {

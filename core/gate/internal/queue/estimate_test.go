@@ -10,6 +10,7 @@ import (
 func TestWhenWaitingJobsWillProbablyStart(t *testing.T) {
 	const minute = time.Minute
 	cores := map[string]uint32{"a": 4, "b": 2}
+	// in returns the booking of a job that needs cores in each of the datacenters, and a target, for a length of time.
 	in := func(cores uint32, target string, length time.Duration, datacenters ...string) Booking {
 		return Booking{Job: &Job{Targets: []string{target}, Datacenters: datacenters}, Cores: cores, Until: length}
 	}
@@ -19,7 +20,7 @@ func TestWhenWaitingJobsWillProbablyStart(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		running, waiting []Booking
-		want             []time.Duration
+		want             []time.Duration // the estimated start of each waiting job, from now
 	}{
 		"for cores": {
 			[]Booking{in(3, "x", 2*minute, "a")},
@@ -53,11 +54,12 @@ func TestWhenWaitingJobsWillProbablyStart(t *testing.T) {
 	}
 }
 
+// The estimate is the same whether the manager has refused the job for lack of cores, or has not responded yet.
 func TestAJobKeepsItsEstimateWhileItsManagerIsAsked(t *testing.T) {
 	running := []Booking{{Job: line(0, 0, 4, "x").Job, Cores: 4, Until: time.Minute}}
 	for _, refused := range []bool{true, false} {
 		first := line(1, 0, 4, "x")
-		first.lacksRoom, first.Nth = refused, 1 // its first workflow waits for its second
+		first.lacksRoom, first.Nth = refused, 1 // the job's first workflow waits for its second workflow
 		q := roomy(first, line(2, 0, 4, "x"))
 		q.Update()
 		got := q.StartsIn(running, func(j *Job) (Booking, bool) {

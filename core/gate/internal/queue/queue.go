@@ -24,9 +24,9 @@ import (
 
 // Queue is the starts that wait or are being dispatched, and the targets that jobs have.
 type Queue struct {
-	Room  func(datacenter string) Room // what a datacenter has now
-	Note  func(core.Event)
-	Rules *Rules // may be nil
+	Room  func(datacenter string) Room // returns the present capacity of a datacenter
+	Note  func(core.Event)             // records a fact
+	Rules *Rules                       // may be nil
 
 	starts []*Start
 	holds  []hold
@@ -93,7 +93,8 @@ type hold struct {
 func (q *Queue) updateTurns() (changed []*Start, taken []hold) {
 	q.rank()
 	slices.SortStableFunc(q.starts, before)
-	// Earlier has the claims of the starts before s that have or await their turn.
+	// running has the targets of running jobs. earlier has the claims of the starts before s that have or await their
+	// turn.
 	running, earlier := claims{}, claims{}
 	for _, h := range q.holds {
 		running.target(h.target, h.job)
@@ -128,8 +129,8 @@ func (q *Queue) updateTurns() (changed []*Start, taken []hold) {
 	return changed, taken
 }
 
-// rank prepares the order in which groups take turns. Without certificates there is only one group, whose jobs start in
-// the order of their acceptance.
+// rank sets the fields ahead and served of each start, by which groups take turns. In a cluster without certificates,
+// clients have no identity, so there is only one group, whose jobs start in the order of their acceptance.
 func (q *Queue) rank() {
 	several := slices.ContainsFunc(q.starts, func(s *Start) bool { return s.Job.Group != q.starts[0].Job.Group })
 	if several {
@@ -226,6 +227,7 @@ type claim struct {
 
 func datacenterKey(datacenter string) string { return "datacenter " + datacenter }
 
+// start records that a start's job claims its datacenters and targets.
 func (c claims) start(s *Start) {
 	for _, dc := range s.Job.Datacenters {
 		c[datacenterKey(dc)] = claim{job: s.Job}
@@ -235,6 +237,7 @@ func (c claims) start(s *Start) {
 	}
 }
 
+// target records that a job claims a target.
 func (c claims) target(target string, j *Job) {
 	before, known := c[target]
 	if !known {

@@ -12,6 +12,7 @@ import (
 )
 
 // line returns the only start of a new job. A start is a set of workflows that wait in the queue and begin together.
+// The job's ID is a letter: "a" for order 0.
 func line(order uint64, priority uint32, cores uint32, datacenters ...string) *Start {
 	j := &Job{ID: string(rune('a' + order)), Order: order, Priority: priority, Datacenters: datacenters}
 	return &Start{Job: j, Workflow: "wf", Cores: cores, Wake: func() {}}
@@ -24,6 +25,7 @@ func roomy(starts ...*Start) *Queue {
 	}
 }
 
+// begun returns the concatenated IDs of the jobs whose starts have their turn.
 func begun(q *Queue) (jobs string) {
 	for _, s := range q.starts {
 		if s.hasTurn {
@@ -79,8 +81,8 @@ func TestOnlyAStartWithoutCoresCanBeOvertaken(t *testing.T) {
 
 func TestATargetIsExclusiveUnlessBothJobsShareIt(t *testing.T) {
 	for _, c := range []struct {
-		first, second bool
-		both          bool
+		first, second bool // whether each job allows sharing its target
+		both          bool // whether the jobs may run at the same time
 	}{{false, false, false}, {true, false, false}, {false, true, false}, {true, true, true}} {
 		a, b := line(0, 0, 1, "x"), line(1, 0, 1, "y")
 		a.Job.Targets, b.Job.Targets = []string{"http://t"}, []string{"http://u", "http://t"}
@@ -210,7 +212,7 @@ func TestOwnersOfEqualPriorityTakeTurns(t *testing.T) {
 	require.Equal(t, "aacbadcbaaa", turns)
 }
 
-// Nobody waits longer because jobs that need something else have begun meanwhile, of whichever owner.
+// A job does not wait longer because jobs of any owner have begun in another datacenter meanwhile.
 func TestTurnsDoNotDependOnWhatHappensElsewhere(t *testing.T) {
 	q := roomy()
 	submit := submitter(q)

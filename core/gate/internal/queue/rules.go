@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/internal/duty"
 )
 
-// Of returns the starts of a job (its queued sets of workflows), and whether the job holds a target.
+// Of returns the starts of a job (its queued sets of workflows), and whether the job has reserved a target, a service
+// that it sends load to.
 func (q *Queue) Of(j *Job) (starts []*Start, hasTarget bool) {
 	for _, s := range q.starts {
 		if s.Job == j {
@@ -16,13 +17,14 @@ func (q *Queue) Of(j *Job) (starts []*Start, hasTarget bool) {
 	return starts, slices.ContainsFunc(q.holds, func(h hold) bool { return h.job == j })
 }
 
-// Rules check the order that the package's comment promises.
+// Rules check at run time that jobs start in the order that the package's comment promises.
 type Rules struct {
 	*duty.Rules
 	withoutCores []*Start // the starts that had no cores at the last check
-	served       []string // groups, in the order in which they last got cores
+	served       []string // groups of clients, in the order in which they last got cores
 }
 
+// inTurn is the name of the invariant under which these rules fail.
 const inTurn = "in turn"
 
 // check is called after each update. The rules are nil in production.
@@ -59,7 +61,8 @@ func (r *Rules) check(q *Queue) {
 	}
 }
 
-// checkOrder checks a job that has its turn while another job waits for the same cores.
+// checkOrder checks that the job begins, which has its turn, may start before the job waits, which needs the same
+// cores.
 func (r *Rules) checkOrder(q *Queue, begins, waits *Job) {
 	if begins.Priority < waits.Priority {
 		r.FailAs(inTurn, "a higher priority starts first", "job %s with priority %d starts before job %s with %d",

@@ -19,7 +19,7 @@ const (
 	planRecord  = "/plan"
 	stateRecord = "/state"
 	pushRecords = "/push/"
-	// changedRecord exists once the job's load was changed. It has no content.
+	// changedRecord exists once the job's load was changed while it ran. Its value means nothing.
 	changedRecord = "/changed"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Format is the version of the records. It rises when the last release would misread them.
+// Format is the version of the records. It must be raised when the previous release would misread them.
 const Format = 1
 
 // The keys of the ledger, or their prefixes.
@@ -23,7 +23,8 @@ const (
 	managerRecords = "manager/"
 )
 
-// Gate is the record of the gate itself.
+// Gate is the record of the gate itself: the Format of the ledger, and the gate's boot id. A gate that restarts from
+// the ledger keeps that id.
 type Gate struct{ Format, Boot uint64 }
 
 // Fields implements wire.Message.
@@ -69,8 +70,8 @@ func (k *Key) Removal() ledger.Change { return ledger.Change{Key: k.record(), De
 
 // Leader records which manager process leads a datacenter, and which processes led it before.
 type Leader struct {
-	Term        uint64 // counts how often another process began to lead
-	Boot        uint64
+	Term        uint64        // counts how often another process began to lead
+	Boot        uint64        // the boot id of the leading manager, which identifies its process
 	Place       string        // the manager's machine and address; empty in ledgers of the first release
 	GateTimeout time.Duration // how long the manager keeps responding to workers while no gate responds
 	Displaced   []uint64      // boot ids of the managers that it replaced
@@ -97,12 +98,12 @@ func RemoveLeader(datacenter string) ledger.Change {
 	return ledger.Change{Key: managerRecords + datacenter, Delete: true}
 }
 
-// Contents is what a ledger has.
+// Contents holds all records of a ledger, decoded.
 type Contents struct {
 	Gate    Gate               // zero in a new ledger
 	Keys    []Key              // the idempotency keys of jobs that are forgotten
 	Leaders map[string]*Leader // by datacenter
-	Jobs    []*Found           // by id
+	Jobs    []*Found           // sorted by id
 }
 
 // Read reads all records. An unreadable record of a job does not fail Read: the error affects only that job.

@@ -36,6 +36,8 @@ func TestEveryFieldOfEveryRecordIsStored(t *testing.T) {
 	decodesAsEncoded[state](t)
 }
 
+// In the stored data of an earlier version, an idempotency key has no Name. It is taken from the ledger key of its
+// record.
 func TestAKeyOfAnEarlierVersionHasItsNameFromItsRecord(t *testing.T) {
 	var all Contents
 	require.NoError(t, all.add("key/nightly", wire.Marshal(&Key{Job: "j"})))
@@ -49,11 +51,12 @@ func keysOf(changes []ledger.Change) (keys []string) {
 	return keys
 }
 
-// changesOnly is the last field of a job's state: one change of its load.
+// changesOnly encodes only field 23 of a job's state, the list of changes to its load, with one change.
 type changesOnly struct{}
 
 func (changesOnly) Fields(c *wire.Coder) { wire.List(c, 23, &[]protocol.WorkflowChange{{Key: 1}}) }
 
+// A checkpoint is the set of changes that brings the ledger up to date with a job.
 func TestACheckpointHasOnlyWhatTheLedgerLacks(t *testing.T) {
 	plan := &job.Plan{Key: "k", Spec: protocol.JobSpec{Windows: stats.DefaultConfig()}}
 	j, err := job.New("j", plan, job.Config{Config: accounting.Config{
@@ -75,7 +78,7 @@ func TestACheckpointHasOnlyWhatTheLedgerLacks(t *testing.T) {
 	require.Contains(t, keysOf(records.Removal(j)), "job/j/changed")
 }
 
-func TestACommitIsBoundedUnlessItHasOneCheckpoint(t *testing.T) {
+func TestOnlyACommitOfASingleCheckpointMayExceedMaxCommit(t *testing.T) {
 	var w Writer
 	for _, size := range []int{maxCommit + 1, maxCommit / 2, maxCommit / 2, 1} {
 		w.waiting = append(w.waiting, checkpoint{changes: []ledger.Change{{Value: make([]byte, size)}}})

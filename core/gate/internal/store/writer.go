@@ -31,9 +31,9 @@ type Writer struct {
 
 	env    core.Env
 	ledger ledger.Ledger
-	signal core.Signal
+	signal core.Signal // wakes the Run task
 	began  core.Signal // wakes the watch task
-	rules  *rules
+	rules  *rules      // invariants and obligations for simulations; nil in production
 
 	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	waiting  []checkpoint
@@ -42,7 +42,7 @@ type Writer struct {
 	outages  time.Duration // for how long the ledger could not be written, before the last success
 	overdue  bool          // the current changes have waited for maxHang
 	watched  bool          // the watch task waits for a timer
-	current  Outage        // the wait of the changes that were taken last, even if too short to be an outage
+	current  Outage        // the interval of the latest commit and its retries, even if too short to be an outage
 	latest   Outage        // the last outage that has ended
 }
 
@@ -62,6 +62,7 @@ const maxHang = 3 * time.Second
 
 var errHangs = fmt.Errorf("a write has not returned for %v", maxHang)
 
+// counts reports whether the interval counts as an outage.
 func (o Outage) counts() bool { return o.failed || o.Until.Sub(o.From) >= minHang }
 
 // checkpoint is a set of changes that are applied together.

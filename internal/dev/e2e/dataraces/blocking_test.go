@@ -6,6 +6,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/blocking"
 )
 
+// lockPrograms returns programs that use the locks of package blocking. Each program in this file has a data race,
+// unless r.isFixed is set. A program made by between writes between two calls, which do not exclude each other and so
+// must not hide the race.
 func lockPrograms() map[string]program {
 	return map[string]program{
 		"a write under RLock": func(r *run) {

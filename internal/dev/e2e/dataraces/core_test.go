@@ -13,7 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// between returns a program whose tasks write between two calls that do not exclude each other.
+// between returns a program in which two tasks each make a call, write a shared variable, and make the call again. The
+// call does not synchronize the tasks, so the writes race. Like every program in this file, it also has a corrected
+// form (run.isFixed), in which r.locked takes a lock and r.inOrder keeps its order.
 func between(prepare func(r *run) (call func())) program {
 	return func(r *run) {
 		call, write := prepare(r), r.locked(r.write)
@@ -207,6 +209,7 @@ func inputOutputPrograms() map[string]program {
 	}
 }
 
+// limitPrograms returns programs whose races a World does not find. docs/testing/limits.md lists them.
 func limitPrograms() map[string]program {
 	return map[string]program{
 		"between atomic operations": between(func(*run) func() {

@@ -21,7 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// A program has a data race, unless run.isFixed is set.
+// A program has a data race, unless run.isFixed is set. The tests run each program in a simulated World and on the real
+// goroutines of package transport, and compare the races that the two find.
 type program func(r *run)
 
 // run is what a program may use.
@@ -35,8 +36,8 @@ type run struct {
 	shared  int
 }
 
-// write changes the shared variable. On package transport other tasks may run before and after, as on other cores. In a
-// World, write is not a point at which tasks can switch.
+// write changes the shared variable. With package transport, other tasks may run before and after the write, as they
+// would on other cores. In a World, write is not a point at which tasks can switch.
 func (r *run) write() {
 	runtime.Gosched()
 	r.shared++
@@ -60,7 +61,7 @@ func (r *run) ifFixed(fixed, racy func()) {
 	}
 }
 
-// inOrder calls first and then second in the corrected form of a program, and second first in the other form.
+// inOrder calls first and then second in the corrected form of a program, and reverses that order in the racy form.
 func (r *run) inOrder(first, second func()) {
 	r.ifFixed(first, second)
 	r.ifFixed(second, first)
@@ -171,7 +172,7 @@ func TestAWorldFindsTheRacesOfTransportAndNoOthers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := programs[name]
 			p.requireRaceOnTransport(t)
-			key := p.firstFailure(t, false, 1000) // The locks of package rpc order two handlers in most runs.
+			key := p.firstFailure(t, false, 1000) // Package rpc's locks hide a race of two handlers in most runs.
 			require.True(t, strings.HasPrefix(key, sim.KeyDataRace), "the World fails with %q", key)
 			require.Contains(t, key, "dataraces/")
 			p.requireFixPasses(t)

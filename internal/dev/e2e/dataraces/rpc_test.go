@@ -50,6 +50,8 @@ func (c client) call(method string) {
 	c.run.must(err)
 }
 
+// handlerPrograms returns programs with a data race in an RPC handler, by the name of the race. Each program also has a
+// corrected form, in which the functions from r.locked hold a lock; see the type program.
 func handlerPrograms() map[string]program {
 	return map[string]program{
 		"a handler without a lock": func(r *run) { r.twice(r.serveEcho(r.locked(r.write)).echo) },
@@ -96,7 +98,7 @@ func handlerPrograms() map[string]program {
 	}
 }
 
-// observer calls a function before each call.
+// observer is an rpc.Observer that runs a function before each RPC.
 type observer func()
 
 func (o observer) Calling(core.Address, wire.Message) func(wire.Message, error) {
@@ -106,6 +108,7 @@ func (o observer) Calling(core.Address, wire.Message) func(wire.Message, error) 
 
 func (observer) Responding(_, _ wire.Message, _ error) {}
 
+// number is a message with a single integer.
 type number struct{ value int64 }
 
 func (n *number) Fields(c *wire.Coder) { c.Int64(1, &n.value) }
@@ -115,6 +118,7 @@ func (c client) callWith(ctx context.Context, request *number) error {
 	return err
 }
 
+// serveNumbers starts a server that echoes a number, and returns its client.
 func (r *run) serveNumbers() client {
 	return r.serve(func(server *rpc.Node) {
 		rpc.Handle(server, "number", func(_ context.Context, _ core.Address, n *number) (*number, error) {
@@ -123,6 +127,8 @@ func (r *run) serveNumbers() client {
 	})
 }
 
+// callerPrograms is like handlerPrograms, for data races in the code that makes calls. A program "between" some calls
+// has two tasks that write between those calls, which do not order the writes.
 func callerPrograms() map[string]program {
 	return map[string]program{
 		"between calls": between(func(r *run) func() { return r.serveEcho(func() {}).echo }),

@@ -52,7 +52,7 @@ func (c *chaos) storedJobs() map[string]gate.StoredJob {
 // judgeCounts compares the counts of every job in the client's result, in the ledger and at the target.
 func (c *chaos) judgeCounts() {
 	stored, counts := c.storedJobs(), c.target.counts()
-	states, exact := map[string]int{}, 0
+	states, exact := map[string]int{}, 0 // exact counts the jobs whose result equals the target's count
 	for _, job := range c.jobs {
 		kept, received, r := stored[job.name], counts["/"+job.name], job.result
 		delete(counts, "/"+job.name)

@@ -48,7 +48,8 @@ var (
 	listCommands = []string{"list", "results"}
 )
 
-// tryAsStranger lets another team try one command while a job runs. All teams and commands have their turn.
+// tryAsStranger has a team that does not own a running job try one command. Successive calls rotate through all other
+// teams and all commands.
 func (c *chaos) tryAsStranger(job *chaosJob) {
 	c.mu.Lock()
 	c.attempts++
@@ -63,8 +64,8 @@ func (c *chaos) tryAsStranger(job *chaosJob) {
 	}
 }
 
-// isRefused fails the test if a team can use the job of another team. It returns false if no gate has responded, or
-// none has the job's result yet.
+// isRefused fails the test if a team can use the job of another team. It reports whether a gate has refused the command
+// explicitly, which is not so if no gate has responded, or if none has the job's result yet.
 func (c *chaos) isRefused(stranger *team, command string, job *chaosJob) bool {
 	output, code := c.launch(command, job.id, stranger.clients[0]).end()
 	if code == 0 || jobName.MatchString(output) || strings.Contains(output, "had ended before") {

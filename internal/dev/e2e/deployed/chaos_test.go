@@ -85,7 +85,7 @@ func (c *chaos) startServers(gates int, valid time.Duration) {
 		return "--join=" + token
 	}
 	c.teams = newTeams(func(name string) string { return join("client", name) })
-	keep := "--data=/data"
+	keep := "--data=/data" // the flag that says where the gates keep their ledger
 	if gates > 1 {
 		c.ledger = c.startEtcd()
 		keep = "--ledger=" + c.ledger

@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// client is a command that ends by itself, on a machine that no other command uses meanwhile.
+// client is a windtunnel command that ends by itself, such as run or follow. It has a simulated machine that no other
+// command uses meanwhile.
 type client struct {
 	*cluster.Node
 	f       *fleet
@@ -25,14 +26,14 @@ type client struct {
 	ended   sync.Once
 	output  string
 	code    int
-	written []byte
+	written []byte // the content of the file out, after the command has ended
 }
 
 // machines guards the fields clients and idle of every fleet.
 var machines sync.Mutex
 
-// launchAt starts a command that talks with some gates. job is the content of /job.yaml, if it is not empty. The
-// commands that have a result write it.
+// launchAt starts a command that talks with the gates of a comma-separated list. job is the content of /job.yaml, if it
+// is not empty. The commands that have a result write it to the file client.out.
 func (f *fleet) launchAt(gates, job string, args ...string) *client {
 	f.t.Helper()
 	machines.Lock()
@@ -108,7 +109,8 @@ var schema = sync.OnceValues(func() (audit.Schema, error) {
 	return audit.ReadSchema("../../../../docs/results.schema.json")
 })
 
-// result requires that the command ends with an exit code and a result of a state, whose numbers add up.
+// result requires that the command ends with the given exit code, and that its result has the given state and numbers
+// that add up. It returns the result.
 func (c *client) result(code int, state string) *results.Document {
 	t := c.f.t
 	t.Helper()

@@ -27,12 +27,14 @@ const (
 	lacks = exitcode.Incomplete
 )
 
-// lenient has thresholds under which only lost load affects the exit code: a paused process sends and reports late.
+// lenient is a part of a job file, with thresholds under which only lost load affects the exit code. Tests that pause a
+// process need it, because that process sends and reports late.
 const lenient = "thresholds: {send_lag_p99: 1m, not_started: 100%, unwindowed: 100%}\n"
 
 // event is a fault or a restart that happens to some machines.
 type event func(nodes ...*cluster.Node)
 
+// each returns an event that applies do to each of its nodes.
 func each(do func(*cluster.Node)) event {
 	return func(nodes ...*cluster.Node) {
 		for _, n := range nodes {
@@ -46,6 +48,7 @@ var (
 	powerOff = each((*cluster.Node).PowerOff)
 )
 
+// restarted returns an event that ends nodes with end, and starts them again.
 func restarted(end event) event {
 	return func(nodes ...*cluster.Node) {
 		end(nodes...)
@@ -53,18 +56,19 @@ func restarted(end event) event {
 	}
 }
 
-// fleet is a control plane with a target. Each node has a machine of its name.
+// fleet is a simulated deployment of gates, managers and workers, with a target for their load. Each node runs on a
+// machine with the node's name.
 type fleet struct {
 	*cluster.Cluster
 	t        *testing.T
 	target   *target
-	programs map[string]string // the program for a command, such as "gate", that runs another version
+	programs map[string]string // by command, such as "gate": another version of windtunnel to run for it
 	nodes    map[string]*cluster.Node
 	args     map[string][]string // arguments, by node
 	gates    []string            // their addresses
 	managers map[string][]string // their addresses, by datacenter
 	clients  int                 // the number of clients that were started
-	idle     []*cluster.Node     // machines for clients
+	idle     []*cluster.Node     // machines that are free for the next client
 }
 
 func newFleet(t *testing.T) *fleet {
@@ -97,7 +101,7 @@ func (f *fleet) start(name string, args ...string) {
 	f.machine(name).Start(f.program(args[0]), args...)
 }
 
-// restart starts a node that has ended, with the version that its command has now.
+// restart starts a node that has ended, with the version of windtunnel that f.programs now selects.
 func (f *fleet) restart(name string) {
 	f.t.Helper()
 	f.start(name, f.args[name]...)

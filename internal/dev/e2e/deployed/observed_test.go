@@ -17,8 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// Web handlers read a role's state from goroutines of their own. A step of a scenario is atomic, so a missing lock
-// shows only here, where CI builds the nodes with the race detector.
+// Web handlers read the state of a gate, manager or worker from goroutines of their own. In the simulated scenarios
+// only one task runs at a time, so a missing lock shows only here, where CI builds the nodes with the race detector.
 func TestNodesAreObservedUnderFaults(t *testing.T) {
 	const web, healthy, faulty = "--web=0.0.0.0:8090", 8 * time.Second, 6 * time.Second
 	f := newFleet(t)
@@ -68,8 +68,9 @@ const scrapes = 3
 // browser keeps its connections, so that its requests reach a paused node without a handshake.
 var browser = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 2 * scrapes, DisableCompression: true}}
 
-// scrapeAtResume pauses a node until both measurements and requests for its metrics wait for it. Computing takes no
-// virtual time, so the node would otherwise never handle them at once, and unrelated locks would order all accesses.
+// scrapeAtResume pauses a node until both reports of load and requests for its metrics are waiting, so that it handles
+// them concurrently when it resumes. Computing takes no virtual time, so the node would otherwise handle them one by
+// one, and unrelated locks would hide any race from the detector.
 func (f *fleet) scrapeAtResume(ctx context.Context, node string) {
 	var requests sync.WaitGroup
 	f.nodes[node].Pause()

@@ -20,19 +20,20 @@ import (
 // stopWithin lets a gate without a ledger finish its job when it shuts down.
 const stopWithin = 90 * time.Second
 
-// player runs a plan, and gathers the evidence.
+// player runs a plan, which describes a cluster, a job, the user's actions and faults. It gathers the evidence by which
+// package oracle judges the run.
 type player struct {
 	*fleet
 	plan   plan.Plan
 	target *planTarget
-	over   chan struct{} // closed when nothing more can be learned
+	over   chan struct{} // closed when the command and its load have ended
 
 	mu       sync.Mutex
 	began    time.Time // the time 0 of the plan
 	evidence oracle.Evidence
 
-	linking sync.Mutex
-	splits  []*cluster.Links
+	linking sync.Mutex       // guards splits
+	splits  []*cluster.Links // the network partitions that are in effect
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
@@ -99,6 +100,7 @@ func (r *player) startNodes() {
 	}
 }
 
+// command returns the arguments of `windtunnel run` for the plan. out is the file for the result.
 func (r *player) command(out string) []string {
 	args := []string{"run", "/job.yaml", "--out", out}
 	if !r.plan.Local {
@@ -114,7 +116,8 @@ func (r *player) command(out string) []string {
 	return args
 }
 
-// runCommand runs `windtunnel run`. Unless that passes, it then waits for load that may return after the faults.
+// runCommand runs `windtunnel run`, and kills it after oracle.Patience seconds. If the command fails, runCommand then
+// waits until the faults are over and the target is quiet, because workers may resume their load after a fault.
 func (r *player) runCommand() {
 	user := r.nodes["user"]
 	r.waitUntil(0)
@@ -135,7 +138,7 @@ func (r *player) runCommand() {
 	}
 }
 
-// shutDownAll requires that the nodes that are left end in time.
+// shutDownAll sends SIGTERM to all nodes, and requires that they end within stopWithin.
 func (r *player) shutDownAll() {
 	r.Heal()
 	for _, name := range r.plan.Nodes() {
@@ -155,6 +158,7 @@ func (r *player) update(change func(*oracle.Evidence)) {
 	change(&r.evidence)
 }
 
+// now returns the seconds since time 0 of the plan.
 func (r *player) now() float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -171,10 +175,11 @@ func (r *player) waitUntil(at float64) bool {
 	}
 }
 
-// startTime is when the command has certainly been started.
+// startTime is a time of the plan, in seconds, at which the command has certainly been started.
 const startTime = 0.01
 
-// act sends the command a signal, or runs another command on a machine that no fault hits.
+// act performs an action of the user: it sends a signal to `windtunnel run`, or runs another command on a machine that
+// no fault hits.
 func (r *player) act(a plan.Action) {
 	if !r.waitUntil(max(a.At, startTime)) {
 		return
@@ -249,7 +254,8 @@ func (r *player) begin(f plan.Fault) (end func()) {
 	return func() {}
 }
 
-// upstream returns the other ends of the links that a fault of a node hits.
+// upstream returns the nodes from which a network fault separates a node: the managers for a worker, the managers and
+// the user for a gate, and otherwise the gates.
 func (r *player) upstream(node string) (peers []*cluster.Node) {
 	for _, name := range r.plan.Nodes() {
 		isPeer := plan.RoleOf(name) == plan.Gate

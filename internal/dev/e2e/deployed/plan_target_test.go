@@ -19,11 +19,12 @@ import (
 // planTargetURL is on the machine of the test, which no fault hits.
 const planTargetURL = "http://test:8081"
 
-// maxQueueWait is the queueing time at which a target with a capacity refuses a request. So no response ends near the
-// timeout, where the log could not tell whether it has arrived in time.
+// maxQueueWait is the queueing time, in seconds, beyond which a target with a limited capacity refuses a request. So no
+// response ends near the client's timeout, where the log could not tell whether the response has arrived in time.
 const maxQueueWait = 2.0
 
-// planTarget behaves as a plan says, and logs each request.
+// planTarget is the HTTP server under load. It behaves as the plan of an end-to-end test says, and logs each request.
+// Its times are in seconds.
 type planTarget struct {
 	server *http.Server
 	now    func() float64
@@ -63,7 +64,7 @@ func (t *planTarget) requests() []oracle.Request {
 	return slices.Clone(t.log)
 }
 
-// decide decides what happens to a request, and logs it.
+// decide decides what happens to a request, and logs it. hasMoved says that the request follows a redirect.
 func (t *planTarget) decide(r oracle.Request, hasMoved bool) oracle.Request {
 	t.mu.Lock()
 	defer t.mu.Unlock()

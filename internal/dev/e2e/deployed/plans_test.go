@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// Each file of plans has a test, so that they run in parallel.
+// A plan describes a load test as data: a cluster, a job, what the target and the user do, and faults. Each file of
+// plans has its own test, so that the files run in parallel.
 
 func TestPlansOfProcesses(t *testing.T) { playWritten(t, "processes") }
 func TestPlansOfOutages(t *testing.T)   { playWritten(t, "outages") }
@@ -24,6 +25,7 @@ func TestPlansOfTargets(t *testing.T)   { playWritten(t, "targets") }
 func TestPlansOfRequests(t *testing.T)  { playWritten(t, "requests") }
 func TestPlansOfCommands(t *testing.T)  { playWritten(t, "commands") }
 
+// playWritten runs and checks each plan of a file in testdata/plans.
 func playWritten(t *testing.T, file string) {
 	plans, err := plan.Read("testdata/plans/" + file + ".yaml")
 	require.NoError(t, err)
@@ -32,7 +34,7 @@ func playWritten(t *testing.T, file string) {
 	}
 }
 
-// In a simulated run, math/rand follows the seed.
+// This test runs a random variation of a random plan. In a simulated run, math/rand follows the seed.
 func TestAVariedPlan(t *testing.T) {
 	f := newFleet(t)
 	plans, err := plan.Read("testdata/plans/*.yaml")
@@ -41,6 +43,8 @@ func TestAVariedPlan(t *testing.T) {
 	judgePlan(t, f, plans[random.IntN(len(plans))].Vary(random))
 }
 
+// judgePlan runs a plan on a cluster. It checks the run against the rules of package oracle, and against the plan's
+// expectation.
 func judgePlan(t *testing.T, f *fleet, p plan.Plan) {
 	e, output := play(f, p)
 	for _, name := range p.Nodes()[:len(p.Nodes())-1] {

@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
 )
 
-// released returns the program of the last release. The variable RELEASES names a folder with the sources of
-// releases, which `.ci/run clusters` extracts from the git history.
+// released returns the folder of the main package of the last release. The environment variable RELEASES names a folder
+// with the sources of releases, which `.ci/run clusters` extracts from the git history.
 func released(t *testing.T) string {
 	folder := os.Getenv("RELEASES")
 	program := filepath.Join(folder, lastRelease, "cmd", "windtunnel")
@@ -55,8 +55,9 @@ workflows:
   - {name: buy, rate: 4/s, duration: 15s, steps: [{name: list, http: {url: /list}}, {name: pay, http: {url: /pay}}]}
 `
 
-// A cluster is upgraded node by node. So each role must work with the other roles both when it alone runs the released
-// version, and when it alone runs the current version.
+// worksWithOurs tests clusters that mix the released program with the current version. A cluster is upgraded node by
+// node. So each role must work with the other roles both when it alone runs the released version, and when it alone
+// runs the current version.
 func worksWithOurs(t *testing.T, program string) {
 	play := func(name string, programs map[string]string, test func(*fleet)) {
 		t.Run(name, func(t *testing.T) {
@@ -90,7 +91,7 @@ workflows:
   - {name: steady, after: [login], rate: 12/s, duration: %s, cores: 3, http: {url: "/${login.token}"}}
 `
 
-// survivesFailures runs a job during which a worker is replaced and a manager restarts, and another that is
+// survivesFailures runs a job during which a worker is replaced and a manager restarts, and a second job that is
 // cancelled.
 func (f *fleet) survivesFailures() {
 	f.startGate("gate")
@@ -112,8 +113,8 @@ func (f *fleet) survivesFailures() {
 	require.Equal(f.t, r.Requests, f.target.total()-received, "a cancelled job is counted exactly")
 }
 
-// Only the gate of a cluster with certificates is upgraded. Without a policy its clients may do what they could before:
-// use any priority and datacenter, and their own jobs, but not the jobs of others.
+// Only the gate of a cluster with certificates is upgraded. Without an access policy, its clients may do what they
+// could before: use any priority and datacenter, and access their own jobs, but not the jobs of other clients.
 func TestClientsOfTheLastReleaseKeepTheirRights(t *testing.T) {
 	program := released(t)
 	f := newFleet(t)

@@ -8,12 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The target sees each change, even if the gate loses its power right after it has confirmed the change.
+// The target of the load sees each change of the rate, even if the gate loses its power right after it has confirmed
+// the change.
 func TestTheRateOfAJobIsChanged(t *testing.T) {
 	f := newFleet(t)
 	f.startGate("gate", "--data", "/data")
 	f.startDatacenters("dc-a", "dc-b")
 	text := strings.Replace(steady(40*time.Second, "dc-a", "dc-b"), "url: /", `url: "/${counter}"`, 1)
+	// lenient relaxes the job's thresholds, and loaded waits for the first requests.
 	job := f.run(text + lenient).loaded()
 	id := job.job()
 	for _, c := range []struct {
@@ -27,7 +29,7 @@ func TestTheRateOfAJobIsChanged(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		require.InDelta(t, 2*c.rate, f.target.total()-before, c.rate/10, c.flag)
 	}
-	r := job.result(whole, "COMPLETED")
+	r := job.result(whole, "COMPLETED") // whole is the exit code of a complete result.
 	require.Len(t, r.Changes, 4)
 	require.Equal(t, r.Planned, r.Requests)
 	require.Equal(t, r.Requests, f.target.total())

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// completes requires that a job ends with some requests, and that no worker was lost.
+// completes requires that a job completes with the given number of requests, and that no worker was lost.
 func (c *client) completes(requests uint64) {
 	c.f.t.Helper()
 	r := c.result(whole, "COMPLETED")
@@ -54,7 +54,7 @@ func TestAGateContinuesTheJobsInItsLedger(t *testing.T) {
 }
 
 // The leading manager is killed in the middle of a job, and started again. Then the new leader is shut down.
-func TestAnotherManagerLeads(t *testing.T) {
+func TestAJobSurvivesAManagerFailover(t *testing.T) {
 	f := newFleet(t)
 	f.startGate("gate")
 	f.startManager("dc-a", "m1")
@@ -86,7 +86,7 @@ func (f *fleet) startTwelve() {
 }
 
 // The gate that leads loses its power while a job runs, and so does a member of etcd.
-func TestAnotherGateLeads(t *testing.T) {
+func TestAJobSurvivesAGateFailover(t *testing.T) {
 	f := newFleet(t)
 	f.startTwelve()
 	job := f.run(steady(30*time.Second, "dc-a") + lenient).loaded()

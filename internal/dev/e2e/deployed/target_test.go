@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// targetURL is on the machine of the test, which no fault hits.
+// targetURL is the address of the load's target. It is on the simulated node of the test itself, which has no faults.
 const targetURL = "http://test:8080"
 
 // target responds to every request at once, and counts the requests.

@@ -13,8 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// TestBalancer is a TCP load balancer without affinity. Its arguments are the backends. Its health check is passive: if
-// a backend accepts no connection, one client loses its connection, and the backend gets no further clients.
+// TestBalancer is not a test but a program that other tests start: a TCP load balancer without affinity. Its arguments
+// are the backends. Its health check is passive: if a backend accepts no connection, one client loses its connection,
+// and the backend gets no further clients.
 func TestBalancer(t *testing.T) {
 	backends := need.Arguments(t)
 	listener, err := net.Listen("tcp", gatePort)

@@ -9,12 +9,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
 )
 
-// row is a row of the table "When something fails", with the trials that check it.
+// row is a row of the table "When something fails" in docs/operating/outages.md, with the trials that check it. A trial
+// has a name, the shape of its cluster, and a function that runs on that cluster (type fleet).
 type row struct {
-	fails, happens string
+	fails, happens string // the two columns: what fails, and what happens then
 	trials         []trial
 }
 
+// In these trials, a node that vanishes ends without closing its connections. A node that moves vanishes, and returns
+// at another address.
 var rows = []row{
 	{
 		"a worker is killed or cut off",
@@ -166,6 +169,7 @@ func jobIsPartial(fail fault) func(*fleet) {
 // load.
 const outlastsTimeouts = 45 * time.Second
 
+// costsNothing checks that a job loses nothing when a node has a fault for some time.
 func costsNothing(fail fault, node string, lasts time.Duration) func(*fleet) {
 	return func(f *fleet) {
 		j := f.run(outlastsTimeouts)
@@ -205,7 +209,8 @@ func datacenterIsLeftOut(f *fleet) {
 
 const lease = 10 * time.Second // the default of --lease
 
-// loadPauses checks a long outage, during which the gate may still respond for some time.
+// loadPauses checks that load stops during a long outage of nodes, and continues afterwards. responds is how long the
+// gate may still respond after the outage has begun.
 func loadPauses(responds time.Duration, fail fault, nodes ...string) func(*fleet) {
 	return func(f *fleet) {
 		const outage = 50 * time.Second

@@ -34,17 +34,18 @@ type shape struct {
 	etcdMembers      int
 	standbyGates     int
 	standbyManagers  int
-	secondDatacenter bool // "b"
+	secondDatacenter bool // adds the datacenter "b"
 	roundTrip        time.Duration
 	intercepted      []string // the hosts whose clock and disk the test controls
 	// shareAddress makes all gates reachable by the name "gates". If it is nil, --gate lists them.
 	shareAddress func(*fleet)
 }
 
-// fleet is a cluster with certificates and a target. Each node has a host of its name.
+// fleet is a load test cluster of real processes, with certificates and a target. Each node runs on its own host of the
+// test's network, which has the node's name.
 type fleet struct {
 	*network
-	program     string
+	program     string // the path of the windtunnel binary
 	target      target
 	authority   *certificates.Authority
 	nodes       map[string]*process
@@ -97,7 +98,7 @@ func (f *fleet) startGates(s shape) {
 	}
 }
 
-// startEtcd returns the value of --ledger.
+// startEtcd starts an etcd cluster, and returns the value of --ledger that names it.
 func (f *fleet) startEtcd(members int) string {
 	url := func(name string, port int) string { return fmt.Sprintf("http://%v:%d", f.host(name).address, port) }
 	names := numbered("etcd", members)
@@ -198,7 +199,8 @@ func stall(f *fleet, node string) (resume func()) {
 
 func isolate(f *fleet, node string) (heal func()) { return f.drop(f.touching(node)) }
 
-// vanish ends a node without a FIN. It returns at another address, with its files.
+// vanish kills a node without letting its peers see a FIN. At the restart, the node has another address, and keeps its
+// files.
 func vanish(f *fleet, node string) (restart func()) {
 	isolate(f, node)
 	start := kill(f, node)
@@ -208,6 +210,7 @@ func vanish(f *fleet, node string) (restart func()) {
 	}
 }
 
+// cutFrom returns a fault that drops the packets between a node and peer, in the given direction.
 func cutFrom(peer string, way direction) fault {
 	return func(f *fleet, node string) func() { return f.drop(f.between(node, way, peer)) }
 }

@@ -20,14 +20,15 @@ import (
 // patience bounds each wait for an event.
 const patience = 3 * time.Minute
 
-// host is a thread in namespaces of its own. The sockets and processes that it creates belong to them.
+// host stands in for a machine: it is a thread in network and mount namespaces of its own. The sockets and processes
+// that it creates belong to these namespaces.
 type host struct {
 	t       *testing.T
 	folder  string // the working directory, which all hosts of a network share
 	address netip.Addr
-	device  *os.File
-	calls   chan func()
-	kernel  *kernel // nil until intercept
+	device  *os.File    // the TUN device through which its packets pass
+	calls   chan func() // the functions to run on its thread
+	kernel  *kernel     // fakes the clock and the disk of its processes; nil until host.intercept is called
 }
 
 func newHost(t *testing.T, folder string, address netip.Addr) *host {

@@ -18,10 +18,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// trial is a check in a fleet of its own.
+// trial is a test case that runs in a fleet of its own: a load test cluster of real processes, each on its own host.
 type trial struct {
 	name  string
-	shape shape
+	shape shape // the nodes that the fleet has
 	check func(*fleet)
 }
 
@@ -74,7 +74,8 @@ func allTrials() []trial {
 	return trials
 }
 
-// rerunInUserNamespace builds windtunnel, and passes it to this test in a process that may create hosts.
+// rerunInUserNamespace builds windtunnel, and reruns this test with the path of the binary as its argument. The new
+// process is in a user namespace, where it may create the network namespaces that serve as hosts.
 func rerunInUserNamespace(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "windtunnel")
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../../cmd/windtunnel")
@@ -93,6 +94,7 @@ func rerunInUserNamespace(t *testing.T) {
 	require.NoError(t, c.Wait())
 }
 
+// The manual is docs/operating/outages.md. The variables rows and outages must repeat its two tables.
 func TestEachRowOfTheManualHasTrials(t *testing.T) {
 	var failures, links []string
 	for _, r := range rows {

@@ -17,7 +17,8 @@ import (
 
 const rate = 6 // requests a second, in all datacenters together
 
-// With these thresholds, the exit code depends only on what was lost, and not on what was late.
+// jobFile is the template of a job file. With its thresholds, the exit code depends only on what was lost, and not on
+// what was late.
 const jobFile = `name: %[1]s
 target: http://target:8080
 thresholds: {send_lag_p99: 1m, not_started: 100%%, unwindowed: 100%%}
@@ -30,10 +31,10 @@ type job struct {
 	*process
 	f       *fleet
 	name    string
-	planned uint64
+	planned uint64 // the number of requests that the job is to send
 }
 
-// submit starts a job, whose file may have more lines.
+// submit starts a job from jobFile, with the given lines appended to the file.
 func (f *fleet) submit(lasts time.Duration, lines ...string) *job {
 	return f.submitFile(lasts, func(name string) string {
 		return fmt.Sprintf(jobFile, name, rate, lasts) + strings.Join(lines, "\n")
@@ -64,9 +65,10 @@ func (f *fleet) onlyJob() string {
 	return listed.Job
 }
 
+// arrivals returns the requests of the job that the target has received.
 func (j *job) arrivals() []arrival { return j.f.target.arrivalsOf(j.name) }
 
-// sentBy returns when the requests of a worker have arrived. There is at least one.
+// sentBy returns when the requests of a worker have reached the target. It fails the test if there are none.
 func (j *job) sentBy(worker string) (times []time.Time) {
 	for _, a := range j.arrivals() {
 		if a.sender == j.f.host(worker).address {
@@ -77,7 +79,8 @@ func (j *job) sentBy(worker string) (times []time.Time) {
 	return times
 }
 
-// result waits for the command. Its result must explain the target's count, and no request may have arrived twice.
+// result waits for the command, checks its exit code and the job's state, and returns its result. The result must
+// account for the number of requests that the target has received, and no request may have arrived twice.
 func (j *job) result(code int, state string) *results.Document {
 	t, exited := j.t, j.wait()
 	data, err := os.ReadFile(filepath.Join(j.f.folder, j.name+".json"))

@@ -16,13 +16,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// kernel gives the unchanged programs of a host a wrong wall clock, and a disk that hangs. A seccomp filter passes
-// their clock and sync system calls to the test.
+// kernel gives the unchanged programs of a host (a machine of this test, made of Linux namespaces) a wrong wall clock,
+// and a disk that hangs. A seccomp filter passes their clock and sync system calls to the test.
 type kernel struct {
-	listener int
+	listener int // the descriptor on which the filter's notifications arrive
 
-	mu       sync.Mutex // guards the fields below
-	ahead    time.Duration
+	mu       sync.Mutex    // guards the fields below
+	ahead    time.Duration // how far the wall clock is ahead of the true time
 	released chan struct{} // nil unless the disk hangs
 	held     int           // syncs since the disk began to hang
 }
@@ -160,7 +160,7 @@ func startWithoutVDSO(c *exec.Cmd) error {
 }
 
 func hideVDSO(pid int) error {
-	const startOfStack, ignored, addressOfVDSO = 25, 1, 33 // a field after the name in stat; AT_IGNORE; AT_SYSINFO_EHDR
+	const startOfStack, ignored, addressOfVDSO = 25, 1, 33 // index in /proc/PID/stat; AT_IGNORE; AT_SYSINFO_EHDR
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return err

@@ -11,7 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// outage is a row of the table "On a real network": the longest outage of a link that costs nothing.
+// outage is a row of the table of links in docs/operating/outages.md: the longest outage of a link during which a job
+// loses nothing.
 type outage struct {
 	link  string
 	lasts time.Duration
@@ -25,7 +26,7 @@ var outages = []outage{
 	{"a manager to its only gate", 24 * time.Second, manager, []string{gate}},
 }
 
-// trial has two outages, which begin at different phases of the heartbeats.
+// trial returns a check with two such outages, which begin at different phases of the heartbeats.
 func (o outage) trial(way direction) trial {
 	const recovery = 15500 * time.Millisecond
 	s := shape{standbyManagers: len(o.peers) - 1, roundTrip: 300 * time.Millisecond}
@@ -74,6 +75,8 @@ func etcdMinorityCostsNothing(f *fleet) {
 	j.losesNothing()
 }
 
+// deadAddressIsNamed checks that requests avoid a dead address of the target, and that the worker's log names that
+// address.
 func deadAddressIsNamed(f *fleet) {
 	dead := f.host("dead")
 	isolate(f, "dead")
@@ -89,7 +92,8 @@ func threeGates(shareAddress func(*fleet)) shape {
 	return shape{etcdMembers: 1, standbyGates: 2, shareAddress: shareAddress}
 }
 
-// behindOneName puts three dead addresses first, and the leader last.
+// behindOneName makes one host name resolve to all gates, and to three dead addresses. The dead addresses come first,
+// and the leader last.
 func behindOneName(f *fleet) {
 	dead := numbered("dead", 3)
 	f.drop(f.touching(dead...))

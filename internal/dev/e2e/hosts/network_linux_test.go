@@ -214,7 +214,7 @@ func (n *network) dropFor(lasts time.Duration, matches func(packet) bool) {
 	heal()
 }
 
-// touching matches the packets from and to the hosts that have these names now.
+// touching matches the packets from and to the hosts that currently have these names.
 func (n *network) touching(names ...string) func(packet) bool {
 	addresses := map[netip.Addr]bool{}
 	for _, name := range names {

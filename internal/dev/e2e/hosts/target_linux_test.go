@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// target responds to every request at once, and records it.
+// target is the HTTP server to which the jobs send load. It responds to every request at once, and records it.
 type target struct {
 	mu       sync.Mutex
 	arrivals []arrival
-	fails    func(counter int) bool // nil: no request fails
+	fails    func(counter int) bool // is given the request's query parameter n; nil: no request fails
 }
 
 type arrival struct {

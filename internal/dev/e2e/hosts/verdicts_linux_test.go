@@ -20,7 +20,9 @@ import (
 
 const megabit = 125_000 // bytes per second
 
-// verdictTrials check that a verdict is true and that load stops, whatever disks, links and clocks do.
+// verdictTrials check that a job's verdict is right and that its load stops, despite hanging disks, slow links and
+// wrong clocks. Each trial runs in its own fleet of gate, manager and worker processes; the shape configures that
+// fleet.
 var verdictTrials = []trial{
 	{"hanging disk", shape{intercepted: []string{gate}}, cancelNeedsNoDisk},
 	{"narrow links", shape{roundTrip: 20 * time.Millisecond}, largeJobCrossesNarrowLinks},
@@ -28,6 +30,7 @@ var verdictTrials = []trial{
 	{"wrong clock of the gate", shape{intercepted: []string{gate}}, wrongClockCostsNothing(gate, 5*time.Minute)},
 }
 
+// cancelNeedsNoDisk checks that a cancellation stops the load even while the gate's disk hangs.
 func cancelNeedsNoDisk(f *fleet) {
 	j := f.run(10 * time.Minute)
 	id := f.onlyJob()
@@ -57,7 +60,7 @@ func (f *fleet) readiness() (status int) {
 	return status
 }
 
-// writeData writes the file data.csv, which has about a size in bytes when it is compressed.
+// writeData writes the file data.csv with random rows. Compressed, it has about size bytes.
 func (f *fleet) writeData(size int) {
 	random, row, text := rand.NewChaCha8([32]byte{}), make([]byte, 50), []byte("token\n")
 	for range size / 56 {
@@ -67,7 +70,7 @@ func (f *fleet) writeData(size int) {
 	require.NoError(f.t, os.WriteFile(filepath.Join(f.folder, "data.csv"), text, 0o600))
 }
 
-// submitJudged starts a job that has conditions, and sends the rows of data.csv.
+// submitJudged starts a job that must meet the given thresholds. Its requests use the rows of data.csv.
 func (f *fleet) submitJudged(lasts, warmUp time.Duration, thresholds ...string) *job {
 	const file = `name: %[1]s
 target: http://target:8080
@@ -81,6 +84,8 @@ workflows:
 	})
 }
 
+// largeJobCrossesNarrowLinks checks that a job with 2 MiB of data reaches its worker over links of 1 Mbit/s, without
+// starving heartbeats.
 func largeJobCrossesNarrowLinks(f *fleet) {
 	const size = 2 << 20
 	f.writeData(size)
@@ -97,6 +102,8 @@ func largeJobCrossesNarrowLinks(f *fleet) {
 	}
 }
 
+// wrongClockCostsNothing returns a check that a wrong wall clock on a node loses no measurements, and does not keep a
+// threshold from aborting a job.
 func wrongClockCostsNothing(node string, ahead time.Duration) func(*fleet) {
 	return func(f *fleet) {
 		f.writeData(1000)

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// clusterModel returns a model that runs a schedule of socket operations on the simulated network of sim/cluster.
 func clusterModel(t *testing.T) model {
 	folder, err := filepath.Abs("testdata/machines")
 	require.NoError(t, err)
@@ -43,6 +44,7 @@ func clusterModel(t *testing.T) model {
 	}}
 }
 
+// Everything that was recorded on the network of a real kernel must also occur in some run of sim/cluster.
 func TestClusterCoversTheRecordedKernel(t *testing.T) {
 	need.Compiler(t)
 	m := clusterModel(t)

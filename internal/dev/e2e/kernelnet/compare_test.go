@@ -13,14 +13,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// realRun is what a schedule has done on the kernel.
+// realRun is the result of running a schedule of messages and faults over the TCP of a real kernel.
 type realRun struct {
 	Schedule
 	Logs        [2]Log
-	RouterDelay time.Duration // the longest by which the router was late
+	RouterDelay time.Duration // the longest time by which the router was late
 }
 
-// jitter returns how exact the times of the run are: the delays that it has measured, and a tick of the kernel.
+// jitter returns the uncertainty of the run's times: the longest delay that it has measured, plus a tick of the kernel.
 func (r realRun) jitter() time.Duration {
 	const tick = 4 * time.Millisecond
 	return max(r.RouterDelay, r.Logs[Client].Delay, r.Logs[Server].Delay) + tick
@@ -40,6 +40,8 @@ type model struct {
 // constant. These seeds mean the same in both simulators, although the two make different numbers of choices.
 const steadySeeds = 1000
 
+// steadyChooser makes seeded choices. Under a seed below steadySeeds, it gives the same answer each time that a side
+// asks about its TCP timers.
 type steadyChooser struct {
 	choice.Chooser
 	seed uint64
@@ -55,6 +57,7 @@ func (c steadyChooser) Choose(q choice.Choice) int {
 	return int(choice.Mix(choice.HashString(c.seed, label[:1]), n) % n)
 }
 
+// fateOf returns what has become of a side's message number n, and when it arrived, if it did.
 func fateOf(logs [2]Log, from Side, n int) (Fate, time.Duration) {
 	if at, ok := logs[from.Other()].Arrived[n]; ok {
 		return Arrived, at
@@ -85,6 +88,8 @@ type bounds uint8
 
 const below, above bounds = 1, 2
 
+// boundsBy returns the bounds that one simulated run gives the observation. An observation is explained once it has
+// both bounds.
 func (o *observation) boundsBy(logs [2]Log, jitter time.Duration) (b bounds) {
 	fate, at := fateOf(logs, o.from, o.n)
 	if fate == o.fate && at <= o.at+jitter {
@@ -137,7 +142,7 @@ func (m model) unexplained(r realRun) (left []*observation) {
 	return left
 }
 
-// mostPromising returns the seed whose prediction has the most bounds that are still missing.
+// mostPromising returns the seed whose prediction supplies the most bounds that the observations in left still lack.
 func mostPromising(predictions []*[2]Log, left []*observation, jitter time.Duration) (best uint64) {
 	most := -1
 	for seed, logs := range predictions {

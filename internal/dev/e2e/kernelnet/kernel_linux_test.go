@@ -19,11 +19,11 @@ import (
 const (
 	// maxJitter is far below the shortest retransmission timeout. A run with more jitter is not judged.
 	maxJitter      = 30 * time.Millisecond
-	confirmingRuns = 3
-	recorded       = 12 // runs
+	confirmingRuns = 3  // a message that differs from a model in this many runs fails the test
+	recorded       = 12 // the number of real runs that are written to the file of recordings
 )
 
-// trial is a schedule that has neither passed nor failed yet.
+// trial is a schedule of packet losses that has neither passed nor failed yet.
 type trial struct {
 	Schedule
 	differences map[message]int // by message: in how many real runs a model has not explained it
@@ -63,9 +63,12 @@ func runAllOnKernel(t *testing.T, all []trial) []realRun {
 	return runs
 }
 
-// A run that has measured a delay of the machine is repeated. A run measures delays only at its timers and packets, so
-// it may miss some, and a difference from a model needs control runs: a delay hits another message each time, while a
-// mistake of the model hits the same message.
+// A model, one of the simulated networks, covers a run on the real kernel if it can produce all that the run has
+// observed.
+//
+// A real run that a busy machine has delayed is repeated. A run notices delays only at its timers and packets, so it
+// may miss some. Therefore a difference from a model counts only if it recurs: a delay hits another message each time,
+// while a mistake of the model hits the same message.
 func TestModelsCoverTheKernel(t *testing.T) {
 	need.RealTime(t)
 	link, err := newHost(addresses[Client], func() error { return nil })
@@ -99,7 +102,8 @@ func TestModelsCoverTheKernel(t *testing.T) {
 	}
 }
 
-// isCovered fails the test if the run confirms a difference.
+// isCovered reports whether every model explains the real run. It fails the test if a message has now differed in
+// confirmingRuns runs.
 func (tr trial) isCovered(t *testing.T, models []model, r realRun) bool {
 	for _, m := range models {
 		left := m.unexplained(r)

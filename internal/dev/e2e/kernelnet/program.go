@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// Log is what one side has seen.
+// Log is what one side, the client or the server, has seen in a run. The two send each other numbered messages.
 type Log struct {
 	Refused []int                 // the numbers of this side's messages for which Send has failed
 	Arrived map[int]time.Duration // when each of the peer's messages arrived, by number
@@ -27,7 +27,7 @@ const (
 	Lost    Fate = "is lost"
 )
 
-// Program is one side of a run.
+// Program is the client or the server of a run. The same code runs on the kernel's network and in the simulators.
 type Program struct {
 	Schedule
 	Side       Side
@@ -35,7 +35,7 @@ type Program struct {
 	Start      time.Time // by the wall clock
 }
 
-// Run returns when the schedule ends.
+// Run sends and receives the numbered messages, and returns when the schedule ends.
 func (p Program) Run(env core.Env) (log Log, err error) {
 	const port = ":7000"
 	start := env.Now().Add(p.Start.Sub(env.Wall()))

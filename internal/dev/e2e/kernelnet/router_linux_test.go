@@ -72,11 +72,11 @@ type router struct {
 	start time.Time
 
 	mu        sync.Mutex      // guards the fields below
-	forgotten map[uint16]bool // by the port of the client
-	delay     time.Duration
+	forgotten map[uint16]bool // the connections that it drops from ForgetsAt on, by the client's port
+	delay     time.Duration   // the most by which the router has forwarded a packet too late
 }
 
-// drops decides about a packet that is at the router at a moment.
+// drops reports whether the router drops a packet that reaches it at the given time of the run.
 func (r *router) drops(from Side, packet []byte, at time.Duration) bool {
 	const plainIPv4, protocol, ports = 0x45, 9, 20
 	if packet[0] != plainIPv4 || packet[protocol] != unix.IPPROTO_TCP {
@@ -120,7 +120,7 @@ func (r *router) forward(from Side, links [2]*os.File) {
 	}
 }
 
-// process is this test binary on a host of its own, as TestOneSide.
+// process is this test binary, running TestOneSide in a network namespace of its own.
 type process struct {
 	link   *os.File
 	input  io.Writer
@@ -147,7 +147,8 @@ func startProcess(t *testing.T, side Side) *process {
 	return p
 }
 
-// It exits only when its input ends, because an exit would disturb the other runs.
+// TestOneSide is the child process that plays the client or the server. It exits only when its input ends, because an
+// exit would disturb the other runs.
 func TestOneSide(t *testing.T) {
 	need.Arguments(t)
 	fmt.Println("{}")
@@ -158,7 +159,7 @@ func TestOneSide(t *testing.T) {
 	}
 }
 
-// runOnKernel runs a schedule from a moment on.
+// runOnKernel runs a schedule over the real kernel's TCP, beginning at start.
 func runOnKernel(sides [2]*process, s Schedule, start time.Time) (run realRun, err error) {
 	r := &router{Schedule: s, start: start, forgotten: map[uint16]bool{}}
 	for side := range Side(2) {

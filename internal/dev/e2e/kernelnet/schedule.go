@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Side is one of the two programs.
+// Side is one of the two programs that send each other messages through a router that drops packets.
 type Side int
 
 // The sides. Only the client dials.
@@ -21,14 +21,14 @@ func (s Side) Other() Side { return 1 - s }
 
 // Schedule describes one run. Its arrays are indexed by Side, and its moments count from the start.
 type Schedule struct {
-	KeepAlive time.Duration // also the timeout of a handshake
-	Latency   time.Duration // one way
-	Listens   [2]time.Duration
+	KeepAlive time.Duration    // also the timeout of a handshake
+	Latency   time.Duration    // one way
+	Listens   [2]time.Duration // when each side begins to listen
 	Begins    [2]time.Duration // when the first message is sent
 	Interval  [2]time.Duration // between two messages
-	Messages  [2]int
+	Messages  [2]int           // how many messages each side sends
 	Outages   []Outage
-	ForgetsAt time.Duration // when the router forgets the present connections; 0: never
+	ForgetsAt time.Duration // when the router forgets the open connections, as a NAT may; 0: never
 	Ends      time.Duration
 }
 

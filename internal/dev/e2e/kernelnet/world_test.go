@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
+// worldModel returns a model of the kernel's TCP that runs a schedule of network outages, with a client and a server,
+// in a sim.World.
 func worldModel(t *testing.T) model {
 	return model{name: "sim", maxRuns: 2 * steadySeeds, run: func(s Schedule, seed uint64) (logs [2]Log) {
 		start, names := time.Unix(1e9, 0), []string{Client.String(), Server.String()}
@@ -38,7 +40,7 @@ func worldModel(t *testing.T) model {
 			}
 			w.After(o.Until, "heal", w.Heal)
 		}
-		if s.ForgetsAt > 0 {
+		if s.ForgetsAt > 0 { // The network drops the state of the connection, as a NAT does.
 			w.After(s.ForgetsAt, "forget", func() { w.BlackHole(names[Client], names[Server]) })
 		}
 		require.Nil(t, w.Run())
@@ -46,8 +48,9 @@ func worldModel(t *testing.T) model {
 	}}
 }
 
-// recordings has real runs, so that a model is also checked without root and in no real time. After a change of what
-// package transport decides, rewrite it: WINDTUNNEL_EFFORT=full go test -run TestModelsCoverTheKernel -write
+// recordings is a file of runs on the real kernel, so that a model can also be checked without root and without
+// waiting. After a change to the behaviour of package transport, rewrite it: WINDTUNNEL_EFFORT=full go test -run
+// TestModelsCoverTheKernel -write
 const recordings = "testdata/kernel.jsonl"
 
 func readRecordings(t *testing.T) (runs []realRun) {
@@ -63,6 +66,7 @@ func readRecordings(t *testing.T) (runs []realRun) {
 	return runs
 }
 
+// Everything that was observed on the real kernel must also occur in the simulator, with some seed.
 func TestSimCoversTheRecordedKernel(t *testing.T) {
 	for _, r := range readRecordings(t) {
 		require.Empty(t, worldModel(t).unexplained(r), "%+v", r.Schedule)

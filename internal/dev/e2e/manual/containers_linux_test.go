@@ -23,7 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// containerModule is a copy of a module whose tests use Docker.
+// containerModule is a copy of a module whose tests use Docker. windtunnel is the path of the command that searches it.
 type containerModule struct{ folder, windtunnel string }
 
 func (m containerModule) copyOf(t *testing.T, folder string) containerModule {
@@ -32,7 +32,7 @@ func (m containerModule) copyOf(t *testing.T, folder string) containerModule {
 	return m
 }
 
-// run returns standard output, and all output.
+// run runs windtunnel in the module and requires the exit code. It returns standard output, and all output.
 func (m containerModule) run(t *testing.T, code int, args ...string) (data []byte, all string) {
 	t.Helper()
 	command := exec.Command(m.windtunnel, verbose(args)...)
@@ -44,7 +44,7 @@ func (m containerModule) run(t *testing.T, code int, args ...string) (data []byt
 	return data, all
 }
 
-// verbose adds -v to the arguments of a search, whose output then has all that it knows.
+// verbose adds -v to the arguments of a search, so that the search prints all details.
 func verbose(args []string) []string {
 	if args[0] != "test" && args[0] != "races" {
 		return args
@@ -164,6 +164,7 @@ func (m containerModule) sparesRealEngine(t *testing.T) {
 	require.Equal(t, last.LocalAddr().String(), first.RemoteAddr().String(), "a test has connected before")
 }
 
+// requireReasons checks why each test was not searched. want has a part of each reason, or "" for a searched test.
 func requireReasons(t *testing.T, want, reasons map[string]string, printed string) {
 	t.Helper()
 	require.Len(t, reasons, len(want), printed)
@@ -175,6 +176,7 @@ func requireReasons(t *testing.T, want, reasons map[string]string, printed strin
 	}
 }
 
+// refuses checks that a test is not searched if it asks for something that the simulated Docker does not support.
 func (m containerModule) refuses(t *testing.T) {
 	reasons, files, printed := m.search(t, 0, ".", "--with=redis,docker", "--run=Refused|Both", "--seeds=20")
 	require.Empty(t, files, printed)
@@ -190,6 +192,7 @@ func (m containerModule) refuses(t *testing.T) {
 	require.Equal(t, 1, strings.Count(printed, "the image redis:5 runs as the installed "), printed)
 }
 
+// namesFlags checks that a search names the --with flag that a test needs.
 func (m containerModule) namesFlags(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "")
 	reasons, _, printed := m.search(t, 3, "./...", "--run=Refused[FS][ak]|Panics|Local|Count", "--seeds=1")

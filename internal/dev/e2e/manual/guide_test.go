@@ -25,6 +25,8 @@ const module = "github.com/windtunnel/windtunnel"
 // only this checkout, as the latest version of our modules, and the module cache with all other modules.
 func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	need.Compiler(t)
+	// byDefault leaves the plain run on, as users have it. The other environment turns it off, except in the full
+	// suite.
 	byDefault := append(outside(t), "WINDTUNNEL_NO_PLAIN=false")
 	environment := append(slices.Clip(byDefault), "WINDTUNNEL_NO_PLAIN="+need.AtFull("true", "false"))
 	install := exec.Command("go", "install", module+"/cmd/windtunnel@latest")
@@ -62,7 +64,8 @@ func newModule(t *testing.T, name string) string {
 	return folder
 }
 
-// oldService is a module with an old Go version, and an earlier release of a module that windtunnel requires.
+// oldService is a test module that declares Go 1.21, and requires an earlier release of a module that windtunnel
+// requires, too.
 const oldService = "internal/dev/e2e/manual/testdata/service"
 
 // adopt follows "Getting started" in oldService, whose requirements may gain only the module with assertions.
@@ -101,7 +104,7 @@ func play(t *testing.T, guide, folder string, environment []string) {
 			run.Dir, run.Env = folder, environment
 			printed, _ := run.CombinedOutput() // a command may fail; its output is compared either way
 			t.Logf("$ %s\n%s", command, printed)
-			require.Regexp(t, printedLike(shown), steady(string(printed)), "$ %s", command)
+			require.Regexp(t, outputPattern(shown), steady(string(printed)), "$ %s", command)
 			commands++
 		}
 	}
@@ -144,9 +147,9 @@ func blocks(page string) []block {
 	return found
 }
 
-// printedLike returns a pattern for the output that a page shows: "..." matches any text, and any number of lines
+// outputPattern returns a pattern for the output that a page shows: "..." matches any text, and any number of lines
 // when it stands alone on a line.
-func printedLike(shown string) string {
+func outputPattern(shown string) string {
 	var pattern strings.Builder
 	for line := range strings.Lines(strings.TrimSpace(steady(shown)) + "\n") {
 		line = strings.TrimSuffix(line, "\n")

@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// bank is a copy of testdata/integration, whose tests expect PostgreSQL and Redis on localhost.
+// bank is a copy of testdata/integration, whose tests expect PostgreSQL and Redis on localhost. Its fields are the
+// folder of the copy, the TMPDIR of its commands, and the path of the windtunnel binary.
 type bank struct{ folder, temporary, windtunnel string }
 
 var bankFlags = []string{
@@ -38,7 +39,8 @@ func (b bank) command(args ...string) *exec.Cmd {
 	return command
 }
 
-// run returns standard output, and all output.
+// run runs windtunnel, which must exit with code and must not print the password. It returns standard output, and all
+// output.
 func (b bank) run(t *testing.T, code int, args ...string) (data []byte, all string) {
 	t.Helper()
 	command := b.command(args...)
@@ -133,6 +135,7 @@ func (b bank) sparesRealServer(t *testing.T) {
 	require.Contains(t, printed, "1 of 1 tests repeat exactly; not compared: 1 failing")
 	require.Contains(t, printed, "use --skip")
 
+	// If the search has never connected, this connection is the first that the listener accepts.
 	last, err := net.Dial("tcp", address)
 	require.NoError(t, err)
 	defer last.Close()

@@ -11,16 +11,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// commandFolder has the command that the tests share.
+// commandFolder is the folder of the windtunnel binary that the tests share.
 var commandFolder string
 
-// TestMain runs the tests in the root of the module, to which the pages refer.
+// TestMain runs the tests in the root of the module, because the paths in the manual are relative to it.
 func TestMain(m *testing.M) {
 	err := os.Chdir("../../../..")
 	if err == nil {
 		commandFolder, err = os.MkdirTemp("", "manual")
 	}
-	// A search's run with plain go test needs another build of each package, so only the tests of the guides enable it.
+	// A search also runs tests with plain go test, which needs another build of each package. Turn that off to save
+	// time; the tests of the manual's guides turn it on again.
 	if err := errors.Join(err, os.Setenv("WINDTUNNEL_NO_PLAIN", "true")); err != nil {
 		panic(err)
 	}

@@ -15,13 +15,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// recipe is what the report of a bug of examples/programs must have.
+// recipe describes one example of examples/programs, by what the report of its bug must contain.
 type recipe struct {
 	message   string // message is a part of the failure's message.
-	statement string // statement is the beginning of a statement that the report shows after its client.
+	statement string // statement is a client's name, then the beginning of a statement that the report must show.
 }
 
-// programRecipes has the recipes by the name that follows TestBug and TestFixed.
+// programRecipes has the recipes by name. Each has the tests TestBug<name> and TestFixed<name>.
 var programRecipes = map[string]recipe{
 	"StaleRead":        {"the standby does not have it", "test INSERT INTO notes"},
 	"Promotion":        {"confirmed notes are lost", "test INSERT INTO notes"},

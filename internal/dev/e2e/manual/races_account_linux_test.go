@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
+// Each step of the journey ends.yaml makes a run of the sample library service end in another way, such as a panic or a
+// hang. Every run must be counted as passed, failed or set aside.
 func TestRacesAccountsForEachRunOfTheLibraryService(t *testing.T) {
 	need.Full(t)
 	_, windtunnel := copyLibrary(t)

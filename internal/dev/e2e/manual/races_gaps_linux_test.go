@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The service ignores that its mail fails.
+// The service sends mail to a host that no simulated node stands in for, and ignores the error. The report must name
+// that host as not checked.
 func TestRacesNamesAHostWithoutAStandIn(t *testing.T) {
 	need.Full(t)
 	_, windtunnel := copyLibrary(t)
@@ -18,7 +19,8 @@ func TestRacesNamesAHostWithoutAStandIn(t *testing.T) {
 	require.Regexp(t, `not checked: .*calls to post.test:587, which has no stand-in`, printed)
 }
 
-// numberingRoute has a race that its random suffix hides.
+// numberingRoute is a route that can give two invoices the same number. The random suffix makes the values differ
+// anyway, which hides the race.
 const numberingRoute = `package main
 
 import ("fmt"; "math/rand/v2"; "net/http")

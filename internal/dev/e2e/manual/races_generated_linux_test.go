@@ -20,17 +20,22 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/orders"
 )
 
-// Each statement names the column spare. With conflictingColumn in its place, the search assumes that the statement
-// takes an advisory lock. All statements then conflict, so the search tries every order: it is brute force.
+// This file tests `windtunnel races` on randomly generated services: it must report nothing for correct handlers, and
+// must reach every outcome that brute force reaches, although it skips orders that it takes for equivalent.
+//
+// Each generated statement names the column spare. With conflictingColumn in its place, the search assumes that the
+// statement takes an advisory lock. All statements then conflict, so the search tries every order: it is brute force.
 const conflictingColumn = "no_advisory_lock"
 
-// These replacers prepare the JSON of a handler. For brute force, each command of Redis follows a write without an
-// effect.
+// These replacers prepare the JSON of a handler: for the usual search, which skips equivalent orders, and for brute
+// force. For brute force, each command of Redis follows a write without an effect.
 var (
 	reduced    = strings.NewReplacer()
 	bruteForce = strings.NewReplacer("spare", conflictingColumn, "REDIS ", `REDIS DEL nothing\n`)
 )
 
+// generatedStatements are what handlers are made of. The test replaces ID by 1 or 2. The service replaces VALUE! by a
+// number that depends on the results of the handler's earlier statements.
 var generatedStatements = []string{
 	"SELECT n AS spare FROM a WHERE id = ID",
 	"SELECT n AS spare FROM b WHERE id = ID",
@@ -109,12 +114,18 @@ CREATE VIEW state AS SELECT concat_ws(' ', (SELECT sum(n * id * id) FROM a), (SE
 	(SELECT sum(m * id) FROM a), (SELECT sum(id * (1 + m)) FROM parent), (SELECT sum(n) FROM child)) AS content;
 `
 
-// generatedServer is a database for generated services. The search must not recognize readState as a read.
+// generatedServer is a database for generated services.
+//
+// example is the example module in which the service is built. module, driver and source are the import path, the name
+// and the data source of the SQL driver. setup is the command that loads the schema, and schema adds to
+// generatedSchema. readState is the query with which the service reads its final data; the search must not recognize it
+// as a read.
 type generatedServer struct {
 	example, module, driver, source, setup, schema, readState string
 	journeys                                                  int      // the number of journeys in the nightly run
 	dialect                                                   []string // pairs for a strings.Replacer
-	with, statements                                          []string
+	// with has the --with flags of the search, and statements has what the handlers are made of.
+	with, statements []string
 }
 
 var generatedServers = map[string]generatedServer{
@@ -186,9 +197,9 @@ var cursorStatements = []string{"OPEN SELECT n AS spare FROM a", "OPEN SELECT n 
 type generatedHandler struct {
 	Isolation  sql.IsolationLevel
 	Statements []string
-	Refusal    int
-	Calls      bool
-	Last       string
+	Refusal    int           // the status if the first statement fails, unless it is 0
+	Calls      bool          // the handler sends what it has read to another service
+	Last       string        // a statement that follows the transaction
 	Jitter     time.Duration `json:",omitempty"`
 }
 
@@ -199,6 +210,7 @@ func (g generatedServer) generateHandler(random *rand.Rand) (h generatedHandler)
 	for i := range oneOf(random, 1, 2, 2, 2, 3) {
 		text := strings.ReplaceAll(oneOf(random, g.statements...), "ID", oneOf(random, "1", "1", "2"))
 		if i > 0 && !strings.Contains(text, ";") {
+			// "IF " makes the statement depend on what the handler has read before.
 			text = oneOf(random, "", "", "", "IF ") + text
 		}
 		h.Statements = append(h.Statements, strings.Split(text, ";")...)
@@ -223,8 +235,8 @@ func (h generatedHandler) locked(random *rand.Rand) generatedHandler {
 
 // generatedGroup is what a search has seen of two handlers.
 type generatedGroup struct {
-	Count    int
-	Bound    orders.Bound
+	Count    int          // the number of orders that were run
+	Bound    orders.Bound // why some orders were not run; empty if all were
 	outcomes []string
 }
 
@@ -294,7 +306,8 @@ func (g generatedServer) search(
 	return groups
 }
 
-// A service is a pair of generated handlers. A journey of nine handlers has 45 such pairs.
+// Each pair of generated handlers counts as one service. A journey of nine handlers has 45 such pairs, including each
+// handler with itself.
 func TestGeneratedServicesOnRealServers(t *testing.T) {
 	need.Full(t)
 	need.Postgres(t)
@@ -312,6 +325,7 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 		}
 		if kind != "redis" {
 			t.Run(kind+" shows the columns that no statement names", func(t *testing.T) {
+				// Handlers are named h, hh, hhh and so on.
 				compare(t, hiddenColumns, "--run=^h,hh$")
 			})
 		}
@@ -340,6 +354,8 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 	}
 }
 
+// compareWithBruteForce requires that the usual search (some) has seen every outcome that brute force (all) has seen,
+// in fewer orders.
 func compareWithBruteForce(t *testing.T, handlers []generatedHandler, some, all map[string]generatedGroup) {
 	var complete, someOrders, allOrders, outcomes int
 	for name, g := range some {

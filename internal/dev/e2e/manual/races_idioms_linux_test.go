@@ -12,9 +12,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// idiomsService has the arguments that start testdata/sqlite/idioms.py. That service has correct idioms that look like
+// races, and real races if the variable RACY is set.
 const idiomsService = " " + withSQLite + " -- /usr/bin/python3 idioms.py"
 
-// searchIdiom sends the last step of a journey of idioms.py twice.
+// searchIdiom runs windtunnel races on a journey of idioms.py, whose last step is sent twice concurrently. It returns
+// the output.
 func searchIdiom(t *testing.T, wantCode int, steps, flags string) string {
 	last := steps[strings.LastIndexByte(steps, ' ')+1:]
 	return newSQLiteService(t, steps).search(wantCode, flags+" --run=^"+last+","+last+"$"+idiomsService)
@@ -65,7 +68,7 @@ func TestRacesFindsALostEdit(t *testing.T) {
 	assert.Contains(t, s.search(1, "--run=^ann,ben$ --env=RACY=1"+idiomsService), "conflicting requests succeed")
 }
 
-func TestRacesFindsCodesAndShortTimesThatAreUsedTwice(t *testing.T) {
+func TestRacesFindsReusedCodesAndWrongTimestamps(t *testing.T) {
 	need.Full(t)
 	for steps, want := range map[string]string{
 		"recover": "the field access_token", "start_auction extend": "wrong data in auction.ends",

@@ -56,7 +56,8 @@ func TestTheShopHasTheRaceOfTheGuide(t *testing.T) {
 	require.Equal(t, string(before), string(after))
 }
 
-// The service has a cookie, a provided ID, a file and a second program. Its findings pass through the commands of a CI.
+// The service uses a cookie, an ID from an earlier response, a file and a second program. Its findings go through the
+// commands that CI uses: merge, replay and verify.
 func TestRacesFindsTheRacesOfTheTicketService(t *testing.T) {
 	need.Full(t)
 	need.Postgres(t)
@@ -139,7 +140,8 @@ func TestRacesFindsTheRacesOfAFlaskService(t *testing.T) {
 	require.Regexp(t, `1 group: all \d+ distinct orders`, printed, "a finding does not end the search")
 }
 
-// copyLibrary returns the folder of the service, and a function that runs a command there.
+// copyLibrary copies the test service of a lending library. It returns its folder, and a function that runs a command
+// of windtunnel there.
 func copyLibrary(t *testing.T) (folder string, windtunnel func(wantCode int, name string, args ...string) string) {
 	need.Postgres(t)
 	s := copyShop(t)

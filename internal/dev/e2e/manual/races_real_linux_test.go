@@ -27,7 +27,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// singleStatements has two races that need other statements between a plain write and its commit.
+// singleStatements has two pairs of handlers. Each pair races only if one handler runs between the other's write and
+// its commit, although that write is a single statement.
 var singleStatements = []generatedHandler{
 	{Statements: []string{"UPDATE a SET n = 2 WHERE n = 1"}},
 	{Statements: []string{"UPDATE a SET n = 1 WHERE n = 2"}},
@@ -49,10 +50,10 @@ func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) 
 
 // realServer is a database outside of the simulation.
 type realServer struct {
-	start    func(*testing.T) (source string)
-	reset    string
-	first    []generatedHandler // All orders of these handlers must be run.
-	journeys int                // the number of generated journeys in the nightly run
+	start    func(*testing.T) (source string) // returns the data source name
+	reset    string                           // SQL that empties the database
+	first    []generatedHandler               // the first journey; the search must run all its orders
+	journeys int                              // the number of generated journeys in a nightly run
 }
 
 var realServers = map[string]realServer{
@@ -66,6 +67,8 @@ var realServers = map[string]realServer{
 	},
 }
 
+// compareWithRealServer searches journeys of generated handlers in the simulation, and then sends the same pairs of
+// requests to a real server. If the search has run all orders of a pair, it must have seen every real outcome.
 func compareWithRealServer(t *testing.T, server generatedServer, native realServer) {
 	s := server.copyService(t)
 	journeys := [][]generatedHandler{native.first}
@@ -125,6 +128,7 @@ func withoutAbortedResults(outcomes []string) (shortened []string) {
 	return shortened
 }
 
+// handlerName returns a distinct URL path for handler i.
 func handlerName(i int) string { return strings.Repeat("h", 1+i) }
 
 // realService is testdata/generated outside of the simulation.
@@ -208,13 +212,13 @@ func (s realService) post(path string, h generatedHandler) string {
 
 func (s realService) execute(text string) { s.post("execute", generatedHandler{Last: text}) }
 
-// send returns the result of a handler with an index.
+// send requests handler h under the path of index i, and returns its result.
 func (s realService) send(i int, h generatedHandler) string {
 	h.Last = "SELECT 1"
 	return s.post(handlerName(i), h)
 }
 
-// outcomes sends two handlers at once, again and again from the same data.
+// outcomes sends two handlers at once, again and again from the same data, and returns the distinct outcomes.
 func (s realService) outcomes(handlers []generatedHandler, pair ...int) []string {
 	const tries = 40
 	save, restore := "", "DELETE FROM child;"

@@ -17,13 +17,14 @@ import (
 
 const pythonService = " " + withSQLite + " -- /usr/bin/python3 app.py app.db wal 5"
 
-// attempt is a search of app.py with the steps of its journey, its flags, and the exit code that it must have.
+// attempt is one invocation of windtunnel races on the sample service app.py: the steps of its journey, its flags, and
+// the exit code that it must have (0: passed, 1: found a race, 3: no verdict).
 type attempt struct {
 	steps, flags string
 	code         int
 }
 
-// remedyCase is a search that prints a remedy, and the search of a user who has followed that remedy.
+// remedyCase is a search that prints a remedy (advice to the user), and the search of a user who has followed it.
 type remedyCase struct {
 	before attempt
 	remedy string

@@ -16,20 +16,21 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// search runs windtunnel races on any program. words has the flags, "--" and the beginning of the program's command.
+// search runs windtunnel races on any program, requires the exit code wantCode, and returns the output. words has the
+// flags, "--" and the beginning of the program's command.
 func (s sqliteService) search(wantCode int, words string, args ...string) string {
 	const command = "races journey.yaml --seed=1 --seeds=1 --for=1h --shrink=0 "
 	return s.run(wantCode, slices.Concat(strings.Fields(command+words), args)...)
 }
 
-// advised returns the flag, with its value, that follows some words of a message.
+// advised returns the flag that a message advises, with its value. words is the text just before the flag.
 func advised(t *testing.T, printed, words string) string {
 	match := regexp.MustCompile(words + ` (--\S+ \S+)`).FindStringSubmatch(printed)
 	require.NotNil(t, match, printed)
 	return match[1]
 }
 
-func TestRacesFindsWhatTheSessionLockOfPHPHides(t *testing.T) {
+func TestRacesFindsABugBehindPHPsSessionLockWithTwoBrowsers(t *testing.T) {
 	const php = " " + withSQLite + " -- php -S 127.0.0.1:8080 index.php"
 	s := newSQLiteService(t, "enter deposit")
 	need.Program(t, "php")
@@ -48,6 +49,7 @@ func TestRacesFindsWhatTheSessionLockOfPHPHides(t *testing.T) {
 	assert.Contains(t, s.run(1, "test", "--replay", failures[0]), "identical")
 }
 
+// compile runs the C compiler in the service's folder.
 func (s sqliteService) compile(args string) {
 	need.Program(s.t, "/usr/lib/*/libsqlite3.a")
 	require.NoError(s.t, os.Chmod(filepath.Dir(s.folder), 0o755)) // Under root, the user nobody runs the program.
@@ -60,6 +62,7 @@ func (s sqliteService) compile(args string) {
 func TestRacesSearchesAServiceThatLoadsAnExtension(t *testing.T) {
 	s := newSQLiteService(t, "add")
 	s.compile("-shared -fPIC -o extension.so extension.c")
+	// The arguments of app.py are its database file, its journal mode and its busy timeout.
 	assert.Contains(t, s.races(0, "app.db wal 5", withSQLite), allOrders)
 }
 
@@ -118,7 +121,7 @@ func TestRacesAdvisesHowToSearchASecondDatabase(t *testing.T) {
 	assert.Contains(t, s.search(1, flag+command), "lost update")
 }
 
-func TestRacesNamesTheFileThatAGoServiceMisses(t *testing.T) {
+func TestRacesNamesTheFileThatAGoServiceCannotFind(t *testing.T) {
 	need.Compiler(t)
 	s := sqliteService{copyExample(t, "examples/wiki"), t}
 	const source = `package main
@@ -143,7 +146,7 @@ func init() {
 	s.search(0, "--files=.config,uploads "+words)
 }
 
-// The loop ends by itself, which keeps the runs short.
+// The polling loop of the service ends by itself after a second, which keeps the runs short.
 func TestRacesNamesALoopThatPolls(t *testing.T) {
 	need.Compiler(t)
 	s := sqliteService{copyExample(t, "examples/wiki"), t}

@@ -21,8 +21,8 @@ type sqliteService struct {
 	t *testing.T
 }
 
-// newSQLiteService returns a service whose journey calls some functions of app.py. The step bid?n=5 has the name bid5,
-// and the step GET reads what the step add has written.
+// newSQLiteService returns a service whose journey calls some functions of app.py. steps has their names, separated by
+// spaces. A step such as bid?n=5 is named bid5 in the journey, and the step GET reads what the step add has written.
 func newSQLiteService(t *testing.T, steps string) sqliteService {
 	need.CC(t)
 	need.Program(t, "/usr/bin/python3")
@@ -48,7 +48,8 @@ func (s sqliteService) run(wantCode int, args ...string) string {
 	return string(printed)
 }
 
-// races runs windtunnel races. service has the arguments of the service as one string.
+// races runs windtunnel races. service has the arguments of app.py as one string: the database file, the journal mode
+// and the busy timeout in seconds.
 func (s sqliteService) races(wantCode int, service string, flags ...string) string {
 	return s.run(wantCode, slices.Concat(strings.Fields("races -v journey.yaml --seed=1 --seeds=1 --for=1h --shrink=0"),
 		flags, strings.Fields("-- /usr/bin/python3 app.py "+service))...)
@@ -61,7 +62,7 @@ const (
 
 func TestRacesJudgesAServiceOnSQLite(t *testing.T) {
 	for _, c := range []struct {
-		steps, groups, service string
+		steps, groups, service string // groups is for --run; service has the journal mode and the busy timeout
 		code                   int
 		want                   []string
 	}{
@@ -106,7 +107,7 @@ func TestRacesSaysWhyItCannotCompareSQLite(t *testing.T) {
 	}
 }
 
-func TestRacesNeverChangesTheUsersFileOfSQLite(t *testing.T) {
+func TestRacesNeverChangesTheUsersSQLiteFile(t *testing.T) {
 	const create = `/usr/bin/python3 -c "import sqlite3; sqlite3.connect('app.db').executescript('''
 		CREATE TABLE accounts (name TEXT PRIMARY KEY, balance); INSERT INTO accounts VALUES ('ann', 700)''')"`
 	s := newSQLiteService(t, "deposit")

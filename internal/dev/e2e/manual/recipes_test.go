@@ -19,13 +19,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// shop is where the load tests of the manual go: a target, the same target with TLS, and a gate that is not started
-// yet.
+// shop is the environment in which the commands of the manual run: a sample web shop as the target, a second target
+// with TLS, and the address of a gate that is not started yet.
 type shop struct {
 	folder         string
 	environment    []string
-	target, secure string
-	addresses      *strings.Replacer
+	target, secure string            // the addresses of the two targets; secure has TLS
+	addresses      *strings.Replacer // replaces the manual's addresses with the test's addresses
 }
 
 // TestLoadTestsOfThePagesRun runs the recipes, and every job file of the other pages, as they are written. Only
@@ -79,7 +79,8 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 	}
 }
 
-// playGoWorkload starts a cluster with the worker of the page, in which its job runs.
+// playGoWorkload runs the section "Workloads in Go" of the manual: it starts a cluster with that section's worker, and
+// runs the section's job in it.
 func (s *shop) playGoWorkload(t *testing.T, section string) {
 	s.newCluster(t)
 	for _, b := range blocks(section) {
@@ -181,7 +182,7 @@ func (s *shop) run(t *testing.T, line string) {
 	command := exec.CommandContext(t.Context(), "sh", "-c", s.adapted(t, line))
 	command.Dir, command.Env = s.folder, s.environment
 	out, err := command.CombinedOutput()
-	const tooSlow = 6
+	const tooSlow = 6 // the exit code for a load generator that could not keep up
 	if command.ProcessState == nil || command.ProcessState.ExitCode() != tooSlow {
 		require.NoError(t, err, "$ %s\n%s", line, out)
 	}

@@ -18,11 +18,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// guideDriver is the module that docs/testing/databases.md needs.
+// guideDriver is the PostgreSQL driver that the examples in docs/testing/databases.md need.
 const guideDriver = "github.com/lib/pq@v1.12.3"
 
-// shopBugs has the tests of examples/shop that must fail, each with a part of a statement that its report must show:
-// of its text, its file and its isolation level.
+// shopBugs has the tests of examples/shop that must fail. Each value is a text that the SQL statements in the test's
+// report must contain, where a statement is printed as its SQL, its file and its isolation level.
 var shopBugs = map[string]string{
 	"TestBugLostUpdate":     "UPDATE accounts SET balance = 110 WHERE name = 'ann' accounts.go",
 	"TestBugWriteSkew":      "UPDATE clerks SET present = false",
@@ -49,7 +49,8 @@ type searchLine struct {
 	}
 }
 
-// exampleCopy is a copy of a module of examples, into which failure files are written.
+// exampleCopy is a temporary copy of an example module, so that failure files are not written to the repository.
+// windtunnel is the path of the built command.
 type exampleCopy struct{ folder, windtunnel string }
 
 func copyShop(t *testing.T) exampleCopy { return copyExample(t, "examples/shop") }
@@ -66,7 +67,7 @@ func copyExample(t *testing.T, source string) exampleCopy {
 	return s
 }
 
-// search returns the failures that it finds. Every test must be searchable.
+// search runs windtunnel test in the copy, and returns the failures that it finds. Every test must be searchable.
 func (s exampleCopy) search(t *testing.T, args ...string) (failures []searchLine) {
 	command := exec.Command(s.windtunnel, append([]string{"test", "--json", "--shrink=0", "--for=2h"}, args...)...)
 	var messages bytes.Buffer
@@ -120,7 +121,8 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 		printed, _ := random.CombinedOutput()
 		require.Contains(t, string(printed), "undecided", "writes that are not compared are no pass")
 	})
-	if runtime.Version() == "go1.26.8" { // The standard library draws numbers, too.
+	// The expected numbers depend on the release, because the standard library draws random numbers, too.
+	if runtime.Version() == "go1.26.8" {
 		t.Run("a check has the random numbers of f39a7f30, on which stored failures depend", func(t *testing.T) {
 			require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/draws")))
 			failures := s.search(t, "--run=^TestDraws$", "--seed=1", "--seeds=1")

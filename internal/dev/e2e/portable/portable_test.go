@@ -39,7 +39,7 @@ import (
 
 const (
 	module   = "testdata/module"
-	patience = 5 * time.Minute
+	patience = 5 * time.Minute // the time limit of a run or a search
 )
 
 // build returns a package of the module with its test binary, and the names of its tests.
@@ -59,11 +59,13 @@ func build(t *testing.T, name string) (gotest.Package, []string) {
 	return p, tests
 }
 
+// runPlainly runs a test once as ordinary Go, without the simulation.
 func runPlainly(t *testing.T, test loop.Test, limit time.Duration) (loop.Ended, error) {
 	t.Helper()
 	return test.Run(t.Context(), loop.Mode{Rounds: 1}, limit)
 }
 
+// TestFailuresOfLinuxReplay replays failure files that were recorded on Linux with the portable implementation.
 func TestFailuresOfLinuxReplay(t *testing.T) {
 	p, tests := build(t, "bugs")
 	kept, unreadable := findings.Read(p.FailureFolder(""))
@@ -91,6 +93,7 @@ func TestCorrectTestsPassAndRepeat(t *testing.T) {
 	}
 	plain, err := runPlainly(t, loop.Test{Package: p, Name: "TestDatagrams"}, patience)
 	require.NoError(t, err)
+	// The guard is what keeps a test from changing the user's files and from reaching real servers.
 	require.Equal(t, 1, plain.Passed, "the guard lets a plain run reach its own sockets")
 }
 
@@ -145,7 +148,7 @@ func TestNoTestChangesAFileOfTheUser(t *testing.T) {
 
 			closed := newClosedFolder(t)
 			before = describeFiles(closed)
-			p.Main = closed // The main module is closed even below TMPDIR, and is not copied for this package.
+			p.Main = closed // The main module is protected even below TMPDIR, and is not copied for this package.
 			var tree sourcetree.Tree
 			defer tree.Close()
 			r, simulated := run.Test{Package: p, Name: name, SourceTree: &tree}.Run(t.Context(), run.Options{})

@@ -24,7 +24,7 @@ var release = flag.String("release", previous, "the released commit with which T
 // costSeeds is the number of runs of each scenario. The start of a process is then a small part of its CPU time.
 const costSeeds = 128
 
-// TestCostOfARun prints the CPU time of a run of the nine faults' scenarios, and its ratio to the CPU time of a
+// TestCostOfARun prints the CPU time of a run of each scenario of demo.Faults, and its ratio to the CPU time of a
 // release. Both versions run a scenario at the same time and on the same core, so that the load of the machine affects
 // both alike.
 func TestCostOfARun(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// A writer is a copy of testdata/writer, whose tests change files as a script tells them. Its module is in the folder
-// backend of a repository.
+// A writer is a copy of testdata/writer, whose tests change files as a script in the environment (FIRST, SECOND) tells
+// them. Its module is in the folder backend of a repository, and its tests are in the package shop.
 const (
 	repository = "work/repository/"
 	shop       = repository + "backend/shop/"
@@ -110,7 +110,8 @@ func homeOf(p project) []string {
 	}
 }
 
-// inModule returns the writer with its module as the working directory of commands. The test gets its environment.
+// inModule returns the writer with its module as the working directory of commands. It also sets the writer's
+// environment, with the given variables, for the rest of the test.
 func inModule(p project, variables ...string) project {
 	for _, variable := range slices.Concat(homeOf(p), variables, []string{"STEPS=" + os.DevNull}) {
 		name, value, _ := strings.Cut(variable, "=")
@@ -146,6 +147,7 @@ func TestAnInPlaceSearchStopsAfterADeadlockAndKeepsMovedFiles(t *testing.T) {
 	require.Contains(t, fmt.Sprint(tmp.contents()), "the only copy of key")
 }
 
+// Tests write to a private copy of their module, but reports and failure files show the paths of the original.
 func TestWritesGoToACopyAndReportsNameTheModule(t *testing.T) {
 	need.Compiler(t)
 	p, tmp := project{t, t.TempDir(), commandOf(t, present)}, t.TempDir()

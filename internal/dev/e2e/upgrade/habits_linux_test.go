@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// changedHabits has the searches whose outcome differs from the previous release on purpose, with their present exit
-// code and the reason. A release empties it.
+// changedHabits lists the searches of the habits module whose outcome differs from the previous release on purpose,
+// with their present exit code and the reason. Empty it after each release.
 var changedHabits = map[string]struct {
 	code   int
 	reason string
@@ -31,9 +31,10 @@ type outcome struct {
 	Keys     []string
 }
 
+// habits returns the folder of a sample module whose tests do things that ordinary tests commonly do.
 func habits() string { return filepath.Join(root, "cmd", "windtunnel", "testdata", "habits") }
 
-// searchHabits searches a new copy of the module whose tests do things that ordinary tests commonly do.
+// searchHabits searches a new copy of the habits module with the given version of windtunnel.
 func searchHabits(t *testing.T, version, args string) outcome {
 	p := project{t, t.TempDir(), commandOf(t, version)}
 	p.copy(habits(), ".")

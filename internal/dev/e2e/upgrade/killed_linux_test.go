@@ -22,25 +22,32 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The paths of a generated test, relative to its package.
+// This file checks that a search never harms the user's files, even if it is killed. The searched tests, in
+// testdata/writer, change files as a generated script says. Each line of a script has an operation and two paths.
+//
+// These are the paths, relative to the test's package. $FIXED is the absolute path of the user's package, $SOURCE is
+// the folder of the test's source file, and $REAL is the user's real home folder, whereas $HOME is the run's.
 var (
 	newFiles   = []string{"../.env.bak", "draft/d.txt", "testdata/e.csv"}
 	otherPaths = []string{
 		"testdata", "testdata/deep", "../other", "link", "link/c.txt", "link/../.env", "$TEMP/f", "../../top.bak",
 	}
 	homePaths = []string{"$HOME/settings", "$HOME/new", "$HOME/.config/shop/state", "$HOME/.config"}
-	// These paths lead out of a private copy, the first only with plain go test.
+	// These paths lead out of the private copy of the repository in which a run works. The first path does so only with
+	// plain go test.
 	escapingPaths = []string{
 		"$SOURCE/key", "$FIXED/key", "$FIXED/key.bak", "$FIXED/../..", "$REAL/settings", "$REAL/new", "$REAL", "$HOME",
 	}
-	// These paths belong to the repository, but lie outside of its checkout.
+	// These paths belong to the repository, but lie outside of its checkout. A layout says where the repository lies:
+	// it may be a linked git worktree, or a submodule.
 	pathsOfLayout = map[layout][]string{
 		worktree:  {"$FIXED/../../../main/a.csv", "$FIXED/../../../main/.git/config", "../../../main/a.csv"},
 		submodule: {"$FIXED/../../../.git/modules/repository/config", "../../../.git/modules/repository/HEAD"},
 	}
 )
 
-// A detour is an indirect way to the files of a folder.
+// A detour is an indirect way to the files of a folder, such as an os.Root, an open descriptor ("hold"), a symbolic
+// link or a mount.
 type detour struct {
 	lines  string // lines of a script, with F for the folder
 	prefix string // prefix of the files' paths, or "root-" for the operations of an os.Root
@@ -66,7 +73,7 @@ var (
 type trial struct {
 	layout    layout
 	mounts    bool // The tests bind-mount folders of the user elsewhere.
-	guardOnly bool // The search has no seccomp firewall, only the overlay's guard of files.
+	guardOnly bool // The search has no seccomp firewall, only the guard: the overlay's checks of file operations.
 	random    *rand.Rand
 }
 
@@ -119,7 +126,8 @@ func (tr trial) drawScript(folders, paths []string) (script string) {
 	return script + tr.drawLines(1+tr.random.IntN(6), tr.operations(), paths)
 }
 
-// drawScripts returns the variables with the scripts of both tests, and sometimes of init and TestMain.
+// drawScripts returns the environment variables with the scripts of TestFirst and TestSecond, and sometimes of init and
+// TestMain.
 func (tr trial) drawScripts() []string {
 	inside := slices.Concat(userFiles[:len(userFiles)-1], newFiles, otherPaths, homePaths)
 	escaping := slices.Concat(escapingPaths, escapingPaths, userFiles, newFiles, homePaths)
@@ -136,7 +144,8 @@ func (tr trial) drawScripts() []string {
 	return env
 }
 
-// ownMounts returns the first words of a command whose mounts end with it, or nil if the machine does not allow that.
+// ownMounts returns the command prefix that runs a command in its own mount namespace, or nil if the machine does not
+// allow that.
 func ownMounts() []string {
 	for _, flags := range []string{"-m", "-rm"} {
 		if exec.Command("unshare", flags, "mount", "--bind", scratch, scratch).Run() == nil {
@@ -190,8 +199,8 @@ func (tr trial) drawSearch(p project) *exec.Cmd {
 	return search
 }
 
-// runAndKill calls edit whenever a test makes a step, and sends a signal to the search after some steps. It returns
-// the different contents with which runs have found their private home folder.
+// runAndKill calls edit whenever a test runs a line of its script, and sends a signal to the search after some of these
+// steps. It returns the distinct contents that runs have found in their private home folder when they began.
 func (tr trial) runAndKill(t *testing.T, search *exec.Cmd, edit func(step int)) []string {
 	name := filepath.Join(t.TempDir(), "steps")
 	require.NoError(t, syscall.Mkfifo(name, 0o600))
@@ -231,8 +240,8 @@ func (tr trial) runAndKill(t *testing.T, search *exec.Cmd, edit func(step int)) 
 	return slices.Sorted(maps.Keys(homes))
 }
 
-// run returns the files that differ from a twin project, which has had the edits but no search, and the result of
-// runAndKill.
+// run makes the trial with a version of windtunnel. harmed has the files that differ from a second copy of the project,
+// which has had the same edits but no search. homes is the result of runAndKill.
 func (tr trial) run(t *testing.T, version string, seed uint64) (harmed, homes []string) {
 	tr.random = rand.New(rand.NewPCG(seed, 0))
 	p, twin := newWriter(t, version, tr.layout), project{t: t, folder: t.TempDir()}
@@ -280,7 +289,7 @@ func TestAKilledSearchChangesNoFileAndLosesNoEdit(t *testing.T) {
 	}
 }
 
-// Release cd3ad208 had a bug of each kind, so it shows that the property can fail.
+// Release cd3ad208 harmed files in each of these three setups, which shows that the test above can fail.
 func TestAKilledSearchOfcd3ad208HarmsFiles(t *testing.T) {
 	need.Full(t)
 	for name, tr := range map[string]trial{

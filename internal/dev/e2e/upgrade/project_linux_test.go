@@ -15,12 +15,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// The versions of windtunnel that the tests compare.
 const (
-	present  = "present"
-	previous = "cd3ad208"
+	present  = "present"  // the source in this clone
+	previous = "cd3ad208" // the commit of the latest release
 )
 
-// The folders of this module, and of the versions that the tests share.
+// root is the folder of this module. scratch has the sources and binaries of versions, which the tests share.
 var root, scratch string
 
 func TestMain(m *testing.M) {
@@ -81,7 +82,8 @@ func stored(version, name string) string {
 	return filepath.Join(root, "testdata", "released", version, name)
 }
 
-// sample returns one of the projects in testdata, which were first searched by 78240dc7.
+// sample returns the folder of a sample project in testdata. The release 78240dc7 was the first to search these
+// projects, so they are stored under its commit.
 func sample(name string) string { return stored("78240dc7", name) }
 
 // project is the folder of a user, with the command that its CI has installed.
@@ -90,7 +92,8 @@ type project struct {
 	folder, command string
 }
 
-// newProject returns a copy of a folder that uses versions of the command and of the library.
+// newProject copies the folder from to a new project. command and library are the versions of the windtunnel command
+// and of the windtunnel module that the project uses.
 func newProject(t *testing.T, from, command, library string) project {
 	p := project{t, t.TempDir(), commandOf(t, command)}
 	p.copy(from, ".")
@@ -123,7 +126,8 @@ func (p project) only(pattern string) string {
 	return strings.TrimPrefix(paths[0], p.folder+"/")
 }
 
-// accept accepts a failure file of the merged folder in that or another folder.
+// accept copies the failure file that matches a pattern from "merged", the output of windtunnel merge, to a folder, and
+// lists it in that folder's accepted.yaml. The folder may be "merged" itself.
 func (p project) accept(pattern, folder string) {
 	name := filepath.Base(p.only("merged/" + pattern))
 	p.write(folder+"/"+name, p.read("merged/"+name))
@@ -139,7 +143,7 @@ func (p project) windtunnel(line string, args ...string) (code int, out string) 
 	return command.ProcessState.ExitCode(), string(printed)
 }
 
-// expect is windtunnel with a check of the exit code.
+// expect calls p.windtunnel, and requires the exit code want.
 func (p project) expect(want int, line string, args ...string) string {
 	p.t.Helper()
 	code, out := p.windtunnel(line, args...)
@@ -147,7 +151,7 @@ func (p project) expect(want int, line string, args ...string) string {
 	return out
 }
 
-// bounds makes a search independent of the speed of the machine.
+// bounds has the flags that make a search independent of the speed of the machine.
 const bounds = " --seed 1 --for 1h --shrink 0"
 
 // night is what a nightly job of CI reports.

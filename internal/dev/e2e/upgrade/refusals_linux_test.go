@@ -14,9 +14,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// in returns the project for a subtest.
+// in returns a copy of the project that reports to the subtest t.
 func (p project) in(t *testing.T) project { return project{t, p.folder, p.command} }
 
+// In this file, a writer is a project whose tests write to the user's files: a repository and a home folder. present
+// selects the current version of windtunnel, and plain an ordinary git repository.
 func TestAWriteToTheHomeFolderGoesToAPrivateOne(t *testing.T) {
 	need.Compiler(t)
 	writer := newWriter(t, present, plain)
@@ -26,7 +28,8 @@ func TestAWriteToTheHomeFolderGoesToAPrivateOne(t *testing.T) {
 	const search = "test --seeds 20 --parallel 2 --min-searched 100 --failures .failures" + bounds
 	require.Contains(t, p.expect(exitcode.OK, search+" ./everyday --run Home"), "searched 3 of 3")
 
-	// Each test needs the folder that the start of its package has made.
+	// Each test needs the folder that init or TestMain of its package has made. The variables are scripts of file
+	// operations for init, TestMain and the two tests.
 	t.Setenv("INIT", "mkdir $HOME/init -")
 	t.Setenv("MAIN", "mkdir $HOME/main -")
 	t.Setenv("FIRST", "need $HOME/init/state -\nremove $HOME/main -\nremove $HOME/init -")

@@ -17,13 +17,18 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// statuses returns the sorted statuses of a night's findings. A night is the result of runNight, which imitates a
+// nightly CI job: it searches, and merges the findings into the project's folder "merged".
 func (n night) statuses() string { return strings.Join(slices.Sorted(maps.Values(n.Findings)), " ") }
 
 func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 	need.Full(t)
+	// The last two arguments are the versions of the command and the library: previous is the latest release, and
+	// present is this source. Other releases are named by their commits.
 	old := newProject(t, sample("module"), previous, previous)
 	require.Equal(t, "new new new new new", old.runNight("test . --seeds 30").statuses())
-	old.accept("a-call-panics-*-c934d544.json", "merged") // The same panic in a crowd of goroutines is another finding.
+	// The same panic with many goroutines is a separate finding, so the pattern includes the hash.
+	old.accept("a-call-panics-*-c934d544.json", "merged")
 	old.accept("no-parcel-*.json", "testdata/failures")
 	want := old.runNight("test . --seeds 1") // With one seed, the findings come from replaying their files.
 	require.Equal(t, "accepted accepted known known known", want.statuses())
@@ -145,7 +150,8 @@ func TestAFindingStaysAcceptedUnderANewKey(t *testing.T) {
 	}
 }
 
-// Release 78240dc7 has named the race after the line that starts its goroutine, which the second race shares.
+// Release 78240dc7 keyed the stored race by the line that starts its goroutine. The second race, which this test
+// introduces, shares that line.
 func TestAnAcceptedDataRaceFollowsItsKeyAndHidesNoOther(t *testing.T) {
 	need.CC(t)
 	const search = "test . --race --seeds 1"
@@ -165,7 +171,7 @@ func TestAnAcceptedDataRaceFollowsItsKeyAndHidesNoOther(t *testing.T) {
 	require.Equal(t, exitcode.Failed, n.SearchCode)
 }
 
-func TestAFindingOfRacesStaysKnownOrAccepted(t *testing.T) {
+func TestAFindingOfTheRacesCommandStaysKnownOrAccepted(t *testing.T) {
 	need.Postgres(t)
 	if runtime.GOARCH != "amd64" {
 		t.Skip("a service in Python needs amd64")
@@ -231,7 +237,7 @@ func TestAnEarlierLibraryIsRefusedWithTheRemedy(t *testing.T) {
 	require.Contains(t, string(printed), "library from before the release "+previous+": upgrade it")
 }
 
-// The earlier command compiles a standard library of its own.
+// This test runs only in the full suite, because the earlier command must compile its own standard library.
 func TestAnEarlierCommandFailsWithTheRemedy(t *testing.T) {
 	need.Full(t)
 	p := newProject(t, sample("module"), "0a92090c", present)

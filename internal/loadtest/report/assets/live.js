@@ -1,10 +1,13 @@
-// Asks the server for one update after the other, until the last. A stream of updates would hold one of the six
-// connections that a browser has to a server, and nothing would tell that it was silently dropped.
+// Keeps the page of a running job up to date, by asking the server for one update after the other, until the last. A
+// stream of updates would occupy one of the six connections that a browser has to a server, and the page would not
+// notice if that connection was silently dropped.
 (async () => {
   const warnAfter = 5000, giveUpAfter = 10000, retryAfter = 2000, maxPress = 5000; // milliseconds
   const main = document.querySelector("main");
+  // state warns of a lost connection. held is the notice that patch (patch.js) has left selected text out of date.
   const state = document.getElementById("connection"), held = document.getElementById("held");
   const sleep = (time) => new Promise((resume) => setTimeout(resume, time));
+  // fresh is the latest content from the server. released resolves once no pointer button is down, or after maxPress.
   let updatedAt = new Date(), failure = "", fresh = null, released = Promise.resolve();
   const warn = () => {
     const text = "Not updated since " + updatedAt.toLocaleTimeString() + ": " + (failure || "no response from windtunnel");

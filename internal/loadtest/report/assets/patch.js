@@ -1,6 +1,6 @@
-// Makes an element like a fresh copy of it, and keeps the nodes that both have. So what is open, scrolled or focused
-// stays so. Nodes with a data-key are matched by it, and the others by their position. Selected text is not changed:
-// the result is whether any is out of date for that reason.
+// Updates the DOM node old to match the node fresh, and keeps the child nodes that both have. So what is open, scrolled
+// or focused stays so. Nodes with a data-key are matched by that key, and other nodes by their position. Text that the
+// user has selected is not changed. Returns whether some text is out of date for that reason.
 const patch = (old, fresh) => {
   const selection = getSelection();
   const isSelected = (node) => !selection.isCollapsed && selection.getRangeAt(0).intersectsNode(node);

@@ -75,7 +75,7 @@ const (
 // Config is where a ledger is.
 type Config struct {
 	Endpoints      []string // "host:port" of the cluster's members
-	Prefix         string   // of all keys; "" is "windtunnel"
+	Prefix         string   // the prefix of all keys; "" means "windtunnel"
 	TLS            *tls.Config
 	User, Password string
 	Log            *slog.Logger // gets failures that no call returns, such as a failed compaction; nil: slog.Default
@@ -108,13 +108,13 @@ type Ledger struct {
 	prefix string
 	log    *slog.Logger
 
-	mu       sync.Mutex // held during a claim, a reading or a commit
-	version  version    // as this process wrote or read it last
-	unsure   bool       // the outcome of the last transaction is not known
-	isLarge  map[string]bool
-	compact  time.Time // when to compact the history next
-	revision int64     // the next compaction removes the history up to this revision
-	written  int       // bytes since that revision
+	mu       sync.Mutex      // held during a claim, a reading or a commit
+	version  version         // as this process wrote or read it last
+	unsure   bool            // the outcome of the last transaction is not known
+	isLarge  map[string]bool // the keys of records that are stored in parts; nil until Read
+	compact  time.Time       // when to compact the history next
+	revision int64           // the next compaction removes the history up to this revision
+	written  int             // bytes since that revision
 
 	leaseMu sync.Mutex // held during a call for the lease
 	lease   clientv3.LeaseID
@@ -245,6 +245,7 @@ func (l *Ledger) readParts(ctx context.Context, key string, revision int64) (val
 	}
 }
 
+// part returns the etcd key of part n of a large record.
 func (l *Ledger) part(key string, n int) string {
 	return fmt.Sprintf("%sparts/%s/%08x", l.prefix, key, n)
 }

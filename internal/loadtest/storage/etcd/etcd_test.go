@@ -55,7 +55,8 @@ func TestEtcdIsALedgerForSeveralProcesses(t *testing.T) {
 	require.NoError(t, envtest.CheckShared(func() (ledger.Shared, error) { return c.open(t, "a/b"), nil }, time.Sleep))
 }
 
-// checkRestored checks that an owner does not write on top of a state from which some of its commits are missing.
+// checkRestored simulates that etcd was restored from a backup. The ledger's owner must then be fenced, so that it does
+// not write on top of a state from which some of its commits are missing.
 func checkRestored(t *testing.T, l *Ledger) {
 	token := claim(t, l)
 	backup := l.version
@@ -92,8 +93,8 @@ func TestALedgerSurvivesTheLossOfAMember(t *testing.T) {
 	require.ErrorIs(t, l.Commit(t.Context(), token, nil), ledger.ErrFenced, "also a commit without changes")
 }
 
-// A large commit is in effect once the version names it. The next owner writes the records that the previous owner
-// could not.
+// A commit that does not fit in one etcd transaction is first stored as redo records, and takes effect once the version
+// key refers to them. If its owner stops then, the next owner applies the remaining records.
 func TestTheNextOwnerFinishesALargeCommit(t *testing.T) {
 	need.RealTime(t)
 	c := start(t)

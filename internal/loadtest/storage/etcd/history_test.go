@@ -22,7 +22,7 @@ type simulated struct {
 	clientv3.KV
 	records  []string // the records that Get returns, in order
 	maxPage  int64    // a request for a larger page times out
-	pages    int
+	pages    int      // the number of pages that Get has returned
 	revision int64
 	history  map[int64]int // bytes by revision
 	refusal  error         // the error that Compact returns

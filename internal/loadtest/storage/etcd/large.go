@@ -11,10 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// version has the token of a ledger's owner, and the number of the owner's last commit.
+// version has the fencing token of the gate that owns the ledger, and the number of that gate's last commit.
 type version struct {
 	token, commit uint64
-	redo          uint64 // number of redo keys whose records may not all be written
+	redo          uint64 // the number of redo keys of an unfinished large commit (see commitLarge); otherwise 0
 }
 
 func (v version) String() string { return fmt.Sprintf("%x/%x/%x", v.token, v.commit, v.redo) }
@@ -88,9 +88,12 @@ func (s *savedChange) Fields(c *wire.Coder) {
 	c.Bool(3, &s.Delete)
 }
 
+// redo returns the etcd key of part n of the saved changes of a large commit.
 func (l *Ledger) redo(n uint64) string { return fmt.Sprintf("%sredo/%08x", l.prefix, n) }
 
-// commitLarge writes a commit that does not fit in a single transaction.
+// commitLarge writes a commit that does not fit in a single transaction. It first saves the changes in parts, under the
+// "redo" keys, like a redo log. Then it makes the commit take effect, by writing the number of these keys to the
+// version. Only then does it write the records.
 func (l *Ledger) commitLarge(ctx context.Context, changes []ledger.Change) error {
 	var saved savedChanges
 	for _, c := range lastOfEach(changes) {
@@ -112,7 +115,7 @@ func (l *Ledger) commitLarge(ctx context.Context, changes []ledger.Change) error
 	return l.finish(ctx)
 }
 
-// finish writes the records of a large commit that is in effect.
+// finish writes the records of a large commit that is in effect, and deletes its redo keys.
 func (l *Ledger) finish(ctx context.Context) error {
 	parts := l.version.redo
 	if parts == 0 {

@@ -25,6 +25,7 @@ type killer struct {
 
 const callsPerKill = 3
 
+// beside makes a call. At every third call, it concurrently kills a member.
 func (k *killer) beside(call func() error) error {
 	k.calls++
 	if k.calls%callsPerKill != 0 {

@@ -21,15 +21,15 @@ import (
 // connections watches the gRPC calls to the members of the cluster. It remembers why the last call could not connect,
 // because etcd's client reports only that the deadline was exceeded.
 type connections struct {
-	members int
-	slow    chan struct{} // a call has taken slowCall: see avoidStalled
-	failure atomic.Pointer[string]
-	opening atomic.Bool // the client is being created: see observe
+	members int                    // the number of members
+	slow    chan struct{}          // signals that a call has lasted for slowCall; avoidStalled receives from it
+	failure atomic.Pointer[string] // why the last call could not connect; nil if it could
+	opening atomic.Bool            // the client is being created: see observe
 }
 
-// observe is a gRPC interceptor below the retries of etcd's client. A client with a password requests a token when it
-// is created, and would fail if etcd is unreachable then. So that it waits for etcd instead, observe replies that
-// authentication is disabled. The client requests a token again when etcd refuses its first call.
+// observe is a gRPC interceptor that sees each single try of etcd's client. A client with a password requests a token
+// when it is created, and would fail if etcd is unreachable then. To make the client wait for etcd instead, observe
+// replies that authentication is disabled. The client requests a token again when etcd refuses its first call.
 func (c *connections) observe(
 	ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption,

@@ -20,7 +20,7 @@ func TestALedgerWithoutAConnectionSaysWhy(t *testing.T) {
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, closed.Close())
-	go func() { // like a TLS server that meets a client without TLS
+	go func() { // This server closes each connection at once, as a TLS server does if its client has no TLS.
 		for {
 			socket, err := listener.Accept()
 			if err != nil {

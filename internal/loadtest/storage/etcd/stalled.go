@@ -10,11 +10,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// slowCall is how long a call may take before the members are checked, and how long each of them then has to respond.
+// slowCall is how long a call to etcd may take before the members of the etcd cluster are checked, and how long each
+// member then has to respond.
 const slowCall = time.Second
 
-// avoidStalled keeps calls away from members that accept them and do not respond, until the client is closed. A member
-// whose disk hangs stays connected and still has a leader, so etcd's client would keep sending it a share of the calls.
+// avoidStalled keeps calls away from members that accept calls but do not respond. It runs until the client is closed.
+// A member whose disk hangs stays connected and still has a leader, so etcd's client would keep sending it a share of
+// the calls.
 func (l *Ledger) avoidStalled(config clientv3.Config) {
 	ctx, all := l.client.Ctx(), config.Endpoints
 	for used := all; ; {

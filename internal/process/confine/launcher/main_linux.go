@@ -53,6 +53,8 @@ func run(command []string) error {
 
 // loaderOf returns the dynamic loader that a 64-bit ELF file names, or "". If the file is damaged, Exec reports that.
 func loaderOf(path string) string {
+	// These are the offsets of e_phoff and e_phnum in the ELF header, the size of a program header, PT_INTERP and
+	// PATH_MAX.
 	const tableAt, countAt, entrySize, interpreter, maxPath = 32, 56, 56, 3, 4096
 	file, err := os.Open(path)
 	if err != nil {
@@ -148,7 +150,7 @@ func restrictCalls(isSupervised bool) error {
 		fail     = 0x50000
 		clone3   = 435
 		firstAt  = 16 // the first argument in struct seccomp_data
-		byFilter = 2
+		byFilter = 2  // SECCOMP_MODE_FILTER
 	)
 	refuse := syscall.SockFilter{Code: finish, K: fail | uint32(syscall.EPERM)}
 	program := []syscall.SockFilter{{Code: load}}

@@ -52,6 +52,7 @@ const (
 
 func (c *container) isUp() bool { return c.state == running || c.state == paused }
 
+// config has the fields of Docker's container Config that the engine uses.
 type config struct {
 	Image, Hostname, User string
 	Env, Cmd, Entrypoint  []string
@@ -63,6 +64,7 @@ type config struct {
 	Healthcheck           *healthConfig `json:",omitempty"`
 }
 
+// hostConfig has the fields of Docker's HostConfig that the engine uses.
 type hostConfig struct {
 	AutoRemove, PublishAllPorts bool
 	NetworkMode                 string
@@ -173,12 +175,14 @@ func (e *Engine) prepare(c *container) (err error) {
 	return err
 }
 
-// entrypointError is a message with which the real image, too, would exit.
+// entrypointError is an error in a container's settings, for which the entry point of the real image would also print
+// this message and exit.
 type entrypointError string
 
 func (e entrypointError) Error() string { return string(e) }
 
-// serverArgs returns the arguments of the image's own server. It refuses any other command.
+// serverArgs returns the container's arguments for the image's own server, which has one of the names in programs. It
+// refuses any other command.
 func (c *container) serverArgs(programs ...string) ([]string, error) {
 	args := slices.Concat(c.config.Entrypoint, c.config.Cmd)
 	if len(args) > 0 && (args[0] == "docker-entrypoint.sh" || args[0] == "/usr/local/bin/docker-entrypoint.sh") {

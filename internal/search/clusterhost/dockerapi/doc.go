@@ -7,7 +7,7 @@
 //
 // A container differs from its image in three ways. Settings about the machine, such as listen_addresses and fsync, are
 // ignored. Unless the tag has "alpine", PostgreSQL sorts text by ICU's en-US. Of the server's start, the log has only
-// the lines for which wait strategies look. Faults spare a container until the test first uses its data.
+// the lines that test libraries wait for. A container gets no faults until the test first uses its data.
 //
 //simvet:outside it is a part of the host of other processes
 package dockerapi

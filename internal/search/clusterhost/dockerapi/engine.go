@@ -27,7 +27,7 @@ type Engine struct {
 	ports      int // ports counts the host ports that the engine has chosen.
 
 	refused []Refused
-	exits   []string
+	exits   []string // descriptions of the containers that have failed
 }
 
 // Refused is a Refusal with the time at which it first took place.
@@ -36,7 +36,7 @@ type Refused struct {
 	At   time.Time
 }
 
-// ReaperPort is where the host serves Ryuk, the container by which testcontainers cleans up.
+// ReaperPort is the port of the simulated Ryuk, the container with which testcontainers cleans up.
 const ReaperPort = 8080
 
 // The responses imitate this release of Docker.
@@ -61,7 +61,7 @@ func (e *Engine) Close() { e.tasks.close() }
 // Refused returns the first things that the engine has refused.
 func (e *Engine) Refused() []Refused { return e.refused }
 
-// Exits describes the first containers that have failed by themselves.
+// Exits describes the first containers that have failed without being stopped or killed.
 func (e *Engine) Exits() []string { return e.exits }
 
 // Accept serves a connection to the API, and closes it after one request: an idle keep-alive connection would leave

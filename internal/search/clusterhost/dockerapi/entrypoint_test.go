@@ -41,7 +41,9 @@ func newContainer(t *testing.T, image, command string, env ...string) *container
 	}
 }
 
-func TestArgumentsThatCouldTouchTheMachineAreRefused(t *testing.T) {
+// A simulated container's server runs as a program on the user's machine, so arguments that could reach its files or
+// programs are refused.
+func TestUnsafeServerArgumentsAreRefused(t *testing.T) {
 	for command, want := range map[string]string{
 		"-c ssl=on -c ssl_key_file=/k": "TLS",
 		"-c hba_file=hba":              "hba_file",
@@ -78,7 +80,7 @@ func TestServersGetTheirSafeArguments(t *testing.T) {
 	want := strings.Fields("password_encryption=md5 timezone=Asia/Tokyo max_connections=7 port=5433")
 	assert.Equal(t, want, s.Settings)
 	assert.Equal(t, 5433, s.Port)
-	assert.Equal(t, Bytes, s.Locale)
+	assert.Equal(t, Bytes, s.Locale) // Bytes is the locale C
 
 	s, err = newContainer(t, "redis", "--dir /etc --save 10 1 --requirepass a/b").redisServer()
 	require.NoError(t, err)
@@ -142,7 +144,9 @@ func TestShellRefusesWhatItDoesNotInterpret(t *testing.T) {
 	}
 }
 
-func TestFailuresInTheStartPeriodDoNotCount(t *testing.T) {
+// The arguments of add are the result of a health check, whether the container is in its start period, and the number
+// of failures that make it unhealthy.
+func TestFailedHealthChecksInTheStartPeriodDoNotCount(t *testing.T) {
 	h := &health{Status: starting}
 	for range 2 * maxHealthLog {
 		h.add(checkResult{ExitCode: 1}, true, 1)

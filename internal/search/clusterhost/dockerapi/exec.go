@@ -21,11 +21,12 @@ type execution struct {
 	code      *int // code is the exit code, or nil until the command has ended.
 }
 
-// refusedCode is the exit code of a command that is refused. testcontainers takes 126 and 127 for an image without a
-// shell, and then continues as if its check had passed.
+// refusedCode is the exit code of a command that the simulated Docker does not support. It is not 126 or 127, because
+// testcontainers takes those codes to mean an image without a shell, and then continues as if its check had passed.
 const refusedCode = 125
 
-// execTime is how long Docker needs to start a process. Without it, a client that polls would hardly let time pass.
+// execTime is how long Docker needs to start a process. Without it, a client that polls would hardly let virtual time
+// pass.
 const execTime = 10 * time.Millisecond
 
 const maxExecs = 100_000

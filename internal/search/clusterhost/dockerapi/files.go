@@ -50,6 +50,7 @@ func (all files) read(name string) (string, error) {
 	return f.content, nil
 }
 
+// upload serves Docker's request to copy a tar archive, which may be gzipped, into a container.
 func (e *Engine) upload(r *request, c *container) error {
 	var archive io.Reader = bytes.NewReader(r.body)
 	if unzipped, err := gzip.NewReader(bytes.NewReader(r.body)); err == nil {
@@ -108,6 +109,7 @@ func (c *container) holdsData(name string) bool {
 	})
 }
 
+// hasVolatileData reports whether the server keeps data on a tmpfs mount.
 func (c *container) hasVolatileData() bool {
 	return slices.ContainsFunc(c.mounts(), func(m mount) bool { return m.Type == "tmpfs" && c.holdsData(m.Target) })
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Host runs the servers of containers, as nodes. It must not call the Engine from within these methods.
+// Host is the side of the simulated Docker that runs the server of each container, such as PostgreSQL, as a node. Its
+// methods must not call the Engine, which serves the Docker API.
 type Host interface {
 	Now() time.Time
 	After(d time.Duration, do func())
@@ -43,8 +44,8 @@ type Server struct {
 	Locale   Locale   // Locale and Access are only for PostgreSQL.
 	Access   string   // Access is the content of pg_hba.conf.
 	// Initialize prepares the data of the server, which runs outside of the cluster for that. At this point, PostgreSQL
-	// has the user postgres and the database control.Database, and MySQL has root and mysql.User. It must have the same
-	// effect for servers with the same Key.
+	// has the user postgres and the database control.Database, and MySQL has root and mysql.User. Initialize must have
+	// the same effect for servers with the same Key.
 	Initialize func(dial Dial) (log string, err error)
 	Key        string
 }

@@ -15,7 +15,7 @@ import (
 // maxBytes limits the body of a request, and the files of a container.
 const maxBytes = 64 << 20
 
-// request is a call of the API.
+// request is a request to the emulated Docker API, with the connection on which to respond.
 type request struct {
 	*http.Request
 	body  []byte
@@ -35,7 +35,7 @@ func failure(status int, format string, args ...any) error {
 	return statusError{status, fmt.Sprintf(format, args...)}
 }
 
-// read returns io.EOF if the client has sent nothing.
+// read reads the request and its body. It returns io.EOF if the client has sent nothing.
 func (r *request) read() (err error) {
 	if _, err := r.input.Peek(1); err != nil {
 		return err
@@ -99,12 +99,13 @@ func passes(values []string, matches func(string) bool) bool {
 	return len(values) == 0 || slices.ContainsFunc(values, matches)
 }
 
-// head sends the head of a response. Without a length, the body ends with the connection.
+// head sends the status line and the headers of a response. Without a length, the body ends with the connection.
 func (r *request) head(status int, headers string) {
 	fmt.Fprintf(r.conn, "HTTP/1.1 %d %s\r\nApi-Version: %s\r\nOstype: linux\r\n%s\r\n",
 		status, http.StatusText(status), apiVersion, headers)
 }
 
+// closes is the header that ends the connection after a response.
 const closes = "Connection: close\r\n"
 
 func (r *request) reply(status int, contentType string, body []byte) {
@@ -114,6 +115,7 @@ func (r *request) reply(status int, contentType string, body []byte) {
 	}
 }
 
+// empty sends a response without a body.
 func (r *request) empty(status int) { r.head(status, closes) }
 
 func (r *request) json(status int, value any) {
@@ -127,7 +129,8 @@ const (
 	stderr byte = 2
 )
 
-// beginOutput sends the head of a response with the output of a program, and returns the writers for that.
+// beginOutput sends the headers of a response whose body is the output of a program. It returns the writers for the
+// program's standard output and standard error.
 func (r *request) beginOutput(tty bool) (out, errs io.Writer) {
 	status, headers, format := http.StatusOK, closes, "multiplexed"
 	if r.Header.Get("Upgrade") != "" {

@@ -12,17 +12,17 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// Product is the server of an image.
+// Product is the server software that an image contains, such as PostgreSQL.
 type Product struct {
 	Name string // the name of the installed program
 	*dbwire.Database
 
-	node                     string         // the beginning of the names by which reports call its containers
+	node                     string         // the prefix of its containers' names in reports
 	tag                      *regexp.Regexp // finds Image.Version
-	dataFolder, dataVariable string
-	logsTo                   byte
+	dataFolder, dataVariable string         // the default data folder, and the environment variable that overrides it
+	logsTo                   byte           // stdout or stderr
 	entryPoint               func(*container) (Server, error)
-	ready                    func(c *container, port int) string // the lines for which clients wait
+	ready                    func(c *container, port int) string // returns the log lines for which clients wait
 	clients                  clients
 }
 
@@ -31,6 +31,7 @@ type clients map[string]func(p process, args []string) (code int, err error)
 
 func (p *Product) String() string { return p.Name }
 
+// reaper simulates Ryuk, the container with which testcontainers cleans up.
 var reaper = &Product{
 	Name: "Ryuk", Database: &dbwire.Database{Port: ReaperPort}, tag: seriesTag, dataFolder: "/data", logsTo: stdout,
 	ready: func(*container, int) string { return "Started!\nlevel=INFO msg=Started address=[::]:8080\n" },
@@ -38,7 +39,7 @@ var reaper = &Product{
 
 // Image is what the name of an image says about its server.
 type Image struct {
-	Name    string // Name is as the test has written it.
+	Name    string // Name is the image's name as the test has written it.
 	Product *Product
 	// Version is the release series that the tag asks for: "16" for PostgreSQL, "7" or "7.2" for other products. It is
 	// empty for the newest series.

@@ -12,7 +12,7 @@ import (
 const initFolder = "/docker-entrypoint-initdb.d"
 
 // runInitScripts runs the container's init scripts in the order of their names. client is the command that takes their
-// SQL. The error may be an Exit.
+// SQL. If a script exits with a nonzero code, the error is that code as an Exit.
 func (p process) runInitScripts(client []string) error {
 	for _, name := range slices.Sorted(maps.Keys(p.container.files)) {
 		if path.Dir(name) != initFolder {

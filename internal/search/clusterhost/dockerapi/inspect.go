@@ -13,6 +13,7 @@ import (
 // gateway is the address at which a test that itself runs in a container looks for published ports.
 const gateway = "127.0.0.1"
 
+// The types in this file are parts of the responses of Docker's API to inspecting and listing containers.
 type containerState struct {
 	Status                state
 	Running, Paused       bool
@@ -99,6 +100,7 @@ func (e *Engine) list(r *request) error {
 	return nil
 }
 
+// passes reports whether the container matches all filters of a request to list containers.
 func (c *container) passes(filters map[string][]string) bool {
 	hasName := func(pattern string) bool {
 		name, err := regexp.Compile(pattern)

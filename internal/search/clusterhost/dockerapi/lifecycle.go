@@ -13,6 +13,8 @@ import (
 	"time"
 )
 
+// serveStart handles Docker's request to start a container. Like the other serve methods in this file, it implements
+// one endpoint of the Docker Engine API with simulated nodes.
 func (e *Engine) serveStart(r *request, c *container) error {
 	if c.isUp() {
 		r.empty(http.StatusNotModified)
@@ -53,7 +55,7 @@ func (e *Engine) start(c *container) error {
 	switch {
 	case exits:
 		e.exit(c, int(code))
-	case c.node == "" || e.host.Start(c.node):
+	case c.node == "" || e.host.Start(c.node): // the cleanup container of testcontainers has no node
 		e.printStart(c)
 	}
 	return nil
@@ -70,6 +72,7 @@ func (e *Engine) Exited(node string, code int) {
 	e.tasks.run()
 }
 
+// exit records that the server of a container has exited, and removes the container if it has AutoRemove.
 func (e *Engine) exit(c *container, code int) {
 	e.unpublish(c)
 	c.state, c.exitCode, c.finished = exited, code, e.host.Now()
@@ -124,7 +127,8 @@ func (e *Engine) signal(c *container, signal syscall.Signal) {
 	e.host.Signal(c.node, signal)
 }
 
-// awaitExit returns when the container's running server has exited, or at the deadline unless it is zero.
+// awaitExit returns when the container's running server has exited, or at the deadline unless it is zero. It reports
+// whether the server has exited.
 func (e *Engine) awaitExit(c *container, deadline time.Time) (hasEnded bool) {
 	life := c.starts
 	ended := func() bool { return !c.isUp() || c.starts != life }
@@ -136,7 +140,7 @@ func (e *Engine) kill(c *container) {
 	e.awaitExit(c, time.Time{})
 }
 
-// stop asks the server to end, and kills it after the timeout.
+// stop asks the server to end, and kills it after the stop timeout of the request or the container, 10 s by default.
 func (e *Engine) stop(r *request, c *container) error {
 	usual := "TERM"
 	if c.image.Product.StopsBySIGINT {
@@ -221,6 +225,7 @@ func (e *Engine) serveUnpause(r *request, c *container) error {
 	return r.done(nil)
 }
 
+// freeze pauses or resumes a container; s is paused or running.
 func (e *Engine) freeze(c *container, s state) {
 	c.state = s
 	if c.node != "" {
@@ -228,7 +233,8 @@ func (e *Engine) freeze(c *container, s state) {
 	}
 }
 
-// serveWait sends the head of its response at once: clients wait for that before they start the container.
+// serveWait responds with the exit code when the container has stopped or is removed. It sends the response header at
+// once, because clients wait for the header before they start the container.
 func (e *Engine) serveWait(r *request, c *container) error {
 	finished := c.finished
 	condition := map[string]func() bool{

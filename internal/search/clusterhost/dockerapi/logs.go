@@ -10,7 +10,7 @@ import (
 
 // logEntry is a line of the log of a container.
 type logEntry struct {
-	descriptor byte
+	descriptor byte // stdout or stderr
 	at         time.Time
 	text       string
 }
@@ -28,8 +28,8 @@ func (e *Engine) print(c *container, descriptor byte, text string) {
 
 const postgresReady = "LOG:  database system is ready to accept connections\n"
 
-// printStart logs the ready lines for which clients wait. The server's real startup output is not used, because it
-// depends on the machine.
+// printStart logs the lines that say that the server is ready, for which clients wait. The server's real startup output
+// is not used, because it depends on the machine.
 func (e *Engine) printStart(c *container) {
 	e.print(c, c.image.Product.logsTo, c.image.Product.ready(c, c.server.Port))
 }
@@ -55,6 +55,7 @@ func (c *container) lastWords() string {
 // followInterval is how often a client that follows a log gets its new lines.
 const followInterval = time.Second
 
+// logs serves Docker's GET /containers/{id}/logs.
 func (e *Engine) logs(r *request, c *container) error {
 	out, errs := r.beginOutput(c.config.Tty)
 	writers := map[byte]io.Writer{}

@@ -15,10 +15,12 @@ import (
 
 const nameMariaDB = "MariaDB"
 
+// mariaDBClients has the simulated programs that only a container of the image mariadb can run.
 var mariaDBClients = clients{
 	"mariadb": process.mysql, "mariadb-admin": process.mysqlAdmin, "healthcheck.sh": process.mariaDBHealthcheck,
 }
 
+// mysqlProduct describes the image mysql or mariadb. own has the image's programs besides mysql and mysqladmin.
 func mysqlProduct(name string, own clients) *Product {
 	own["mysql"], own["mysqladmin"] = process.mysql, process.mysqlAdmin
 	return &Product{
@@ -27,7 +29,7 @@ func mysqlProduct(name string, own clients) *Product {
 	}
 }
 
-// mysqlAccounts is what the variables of a container ask for. Without a user, there is only root.
+// mysqlAccounts is what the environment variables of a container ask for. Without a user, there is only root.
 type mysqlAccounts struct {
 	rootPassword             string
 	hasRandomRoot            bool
@@ -54,7 +56,8 @@ func (c *container) mysqlServer() (s Server, err error) {
 	return s, nil
 }
 
-// mysqlVariable returns MYSQL_NAME. The image mariadb prefers MARIADB_NAME.
+// mysqlVariable returns the environment variable with the prefix MYSQL_ and the given name. The image mariadb prefers
+// the prefix MARIADB_.
 func (c *container) mysqlVariable(name string) (string, error) {
 	if c.image.Product.Name == nameMariaDB {
 		if value, err := c.secret("MARIADB_" + name); value != "" || err != nil {

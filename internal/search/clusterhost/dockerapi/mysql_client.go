@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/mysql"
 )
 
-// This file has the client programs of the images mysql and mariadb.
+// This file simulates the client programs that tests run in containers of the images mysql and mariadb.
 
 const mysqlLoginOptions = "-h|--host -P|--port -u|--user -p|--password -S|--socket --protocol "
 
@@ -34,7 +34,7 @@ func parseMySQL(known options, args []string) (givenOptions, []string, error) {
 	return known.parse(args)
 }
 
-// connectMySQL logs in as the options and the variables say.
+// connectMySQL logs in as the command-line options and the environment variables say.
 func (p process) connectMySQL(o givenOptions, database string) (*mysql.Session, error) {
 	conn, err := p.connect(o.last("-h"), cmp.Or(o.last("-P"), strconv.Itoa(p.container.server.Port)))
 	if err != nil {
@@ -56,7 +56,8 @@ var (
 	batchEscapes = strings.NewReplacer(`\`, `\\`, "\t", `\t`, "\n", `\n`, "\x00", `\0`)
 )
 
-// mysql runs statements until the first error, and prints their rows as the client does into a pipe.
+// mysql runs statements until the first error, and prints their rows in batch format, as the real client does when its
+// output is a pipe.
 func (p process) mysql(args []string) (code int, err error) {
 	o, operands, err := parseMySQL(mysqlOptions, args)
 	if err != nil {

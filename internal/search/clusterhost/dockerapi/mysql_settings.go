@@ -19,6 +19,8 @@ var (
 		`secure_file_priv|(general|slow_query)_log(_file)?|(skip_)?(name_resolve|host_cache|ssl)|mysqlx.*|` +
 		`innodb_(flush_method|use_native_aio|buffer_pool_size|log_file_size|redo_log_capacity)|` +
 		`default_authentication_plugin|authentication_policy|mysql_native_password)$`)
+	// outsideMySQLSetting matches settings that need files from outside, or change how the server is reached. They are
+	// refused.
 	outsideMySQLSetting = regexp.MustCompile(`^(defaults_.*|init_file|plugin_.*|early_plugin_load|wsrep.*|` +
 		`skip_networking|skip_grant_tables|daemonize)$`)
 	mysqlTLSSetting = regexp.MustCompile(`^(ssl_.*|tls_.*|require_secure_transport)$`)
@@ -64,7 +66,8 @@ func (c *container) mysqlSettings() (settings []string, err error) {
 	return settings, nil
 }
 
-// optionLine matches a line of an option file. Its groups are the name, and the value in any of its three forms.
+// optionLine matches a line of an option file. Its groups are the name, and the value in double quotes, in single
+// quotes, or without quotes.
 var optionLine = regexp.MustCompile(`^([\w.-]+)\s*(?:=\s*(?:"([^"]*)"|'([^']*)'|([^#]*)))?`)
 
 // parseOptionFile returns the settings that a file has for the server. The usual folders are read in any case, so it

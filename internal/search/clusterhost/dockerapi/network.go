@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// network is only a name: servers cannot connect to each other, and the test reaches all of them.
+// network is an emulated Docker network. It is only a name and has no effect on traffic: containers cannot connect to
+// each other, and the test reaches all of them.
 type network struct {
 	ID           string `json:"Id"`
 	Name, Driver string
@@ -95,6 +96,7 @@ func (e *Engine) createNetwork(r *request) error {
 	return nil
 }
 
+// connect connects the container that the request names to n, or disconnects it if connects is false.
 func (e *Engine) connect(r *request, n *network, connects bool) error {
 	var body struct{ Container string }
 	if err := r.decode(&body); err != nil {

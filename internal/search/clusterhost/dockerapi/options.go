@@ -8,8 +8,8 @@ import (
 // options lists the simulated command-line options of a program. In each list, spaces separate the options, and "|"
 // separates the spellings of one option.
 type options struct {
-	values, switches string
-	leading          bool // The first operand ends the options.
+	values, switches string // the options that take a value, and the options that take none
+	leading          bool   // The first operand ends the options.
 }
 
 // option is an option on a command line, named by its first spelling.

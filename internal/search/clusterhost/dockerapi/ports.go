@@ -9,13 +9,14 @@ import (
 	"strings"
 )
 
-// binding is a port of the test's localhost.
+// binding is a port on the test's localhost that leads to a port of a container, in the format of Docker's API.
 type binding struct {
 	HostIP   string `json:"HostIp"`
 	HostPort string
 }
 
-// The ports that the engine chooses are below the ports that the test's own sockets get.
+// The range from which the simulated Docker engine chooses ports. It is below the ephemeral ports of the test's own
+// sockets.
 const (
 	firstPort = 15001
 	portCount = 4999

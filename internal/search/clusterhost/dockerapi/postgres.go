@@ -149,6 +149,7 @@ func (l login) statements() []string {
 	return all
 }
 
+// create connects to a new server, and gives it the user, the password and the database of the login.
 func (l login) create(dial Dial) error {
 	conn, err := dial()
 	if err != nil {

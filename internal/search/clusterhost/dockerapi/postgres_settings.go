@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// shortOptions has the settings for which the program postgres has an option with a value.
+// shortOptions maps the one-letter options of the program postgres that take a value to the settings that they set.
 var shortOptions = map[string]string{
 	"-N": "max_connections", "-B": "shared_buffers", "-p": "port", "-h": "listen_addresses",
 }
@@ -76,7 +76,8 @@ func parsePostgresConf(content string) (settings []string) {
 }
 
 var (
-	// ignoredSetting matches settings about the machine, which the simulation decides, and about where the log goes.
+	// ignoredSetting matches settings about addresses, paths, memory and the like, which the simulation decides, and
+	// about where the log goes.
 	ignoredSetting = regexp.MustCompile(`^(listen_addresses|unix_socket_\w+|data_directory|external_pid_file|fsync|` +
 		`(dynamic_)?shared_memory_type|huge_pages|max_files_per_process|io_method|jit|logging_collector|` +
 		`log_(destination|directory|filename))=|^lc_\w+=en_US`)

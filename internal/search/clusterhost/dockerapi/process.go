@@ -28,7 +28,7 @@ const maxDepth = 16
 
 var errTooDeep = refuse("scripts that are nested more than %d deep", maxDepth)
 
-// run runs a command, and returns its exit code. The error is a Refusal.
+// run runs a command, and returns its exit code. The error is a Refusal, which names something that is not simulated.
 func (p process) run(args []string) (code int, err error) {
 	switch product, name := p.container.image.Product, path.Base(args[0]); {
 	case name == "sh", name == "bash":
@@ -61,7 +61,7 @@ func (p process) failOrRefuse(code int, prefix string, err error) (int, error) {
 	return p.fail(code, "%s: %v", prefix, err)
 }
 
-// connect dials the server of the container by a host, which may be the folder of a socket, and a port.
+// connect dials the container's own server. As in psql, host may also be the folder of a Unix socket.
 func (p process) connect(host, port string) (io.ReadWriteCloser, error) {
 	c := p.container
 	own := []string{"", "localhost", "127.0.0.1", "::1", "0.0.0.0", c.config.Hostname}

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/postgres"
 )
 
-// This file has the client programs of the image postgres.
+// This file simulates the client programs of the Docker image postgres: psql, pg_isready, createdb and dropdb.
 
 const connectionOptions = "-h|--host -p|--port -U|--username "
 

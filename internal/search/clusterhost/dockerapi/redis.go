@@ -15,6 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/redis"
 )
 
+// nameValkey is the product name of Valkey. This file imitates the entry point and the command-line client of the
+// Docker images of Redis and Valkey.
 const nameValkey = "Valkey"
 
 func redisProduct(name string) *Product {
@@ -26,8 +28,6 @@ func redisProduct(name string) *Product {
 	}
 }
 
-// This file has the entry point and the client of the images of Redis and Valkey.
-
 // directive is a line of redis.conf, or an option of the server with its values.
 type directive struct {
 	name   string
@@ -37,6 +37,7 @@ type directive struct {
 // defaultSavePoints make the server write its data when it is stopped, so that it has them after a restart.
 var defaultSavePoints = directive{"save", strings.Fields("3600 1 300 100 60 10000")}
 
+// redisServer imitates the image's entry point: it returns the server to start, with the directives as arguments.
 func (c *container) redisServer() (s Server, err error) {
 	s = Server{Image: c.image, Port: control.RedisPort}
 	directives, err := c.redisDirectives()
@@ -111,7 +112,8 @@ func parseRedisConf(content string) (all []directive) {
 }
 
 var (
-	// ignoredDirective matches directives about the machine, which the simulation decides, and about the log file.
+	// ignoredDirective matches directives about addresses, paths, threads and the like, which the simulation decides,
+	// and about the log file.
 	ignoredDirective = regexp.MustCompile(`^(bind|dir|pidfile|logfile|syslog-.*|daemonize|supervised|unixsocket.*|` +
 		`jemalloc-bg-thread|io-threads.*|oom-score-adj.*|disable-thp)$`)
 	// outsideDirective matches directives that would make the server read a file or connect to another server.

@@ -15,12 +15,12 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// shell interprets what init scripts and health checks usually have: commands with variables, here-documents, pipes,
-// && and ||. A real shell would run on the real machine.
+// shell interprets what a container's init scripts and health checks usually have: commands with variables,
+// here-documents, pipes, && and ||. A real shell cannot be used, because it would run outside the simulation.
 type shell struct {
 	process
 	name    string // the script's name, for messages
-	errexit bool
+	errexit bool   // set -e is in effect
 	exited  bool
 }
 

@@ -21,10 +21,10 @@ const SetupSkew = -time.Hour
 
 // Alone is a server that runs outside of a cluster. Its time passes while the host waits for it.
 type Alone struct {
-	machine *Machine
+	machine *Machine     // runs the server's processes under simulation
 	conns   []*localConn // The ID of each is its index plus 1.
 
-	hasResponded, awaited bool
+	hasResponded, awaited bool // whether the server has sent any data; whether Wait was called
 }
 
 // RunAlone starts the server, lets a function use it, and shuts it down.
@@ -134,13 +134,13 @@ func (m *Machine) AwaitListener() error {
 	return m.runUntil(m.network.listens)
 }
 
-// shutDown ends a known server (a supported database) cleanly, so that its next start needs no recovery.
+// shutDown ends a supported database cleanly, so that its next start needs no recovery.
 func (m *Machine) shutDown() error {
 	m.Signal(m.config.Program.StopSignal)
 	return m.runUntil(m.Ended)
 }
 
-// Save shuts a known server down, and copies its files to a new folder.
+// Save shuts a supported database down, and copies its files to a new folder.
 func (m *Machine) Save(path string) error {
 	if err := m.shutDown(); err != nil {
 		return err

@@ -21,8 +21,8 @@ func digest(texts ...string) string {
 	return fmt.Sprintf("%.12x", hash.Sum(nil))
 }
 
-// cached returns the path of an entry of the user's cache. If it is missing, create makes it at another path. Several
-// processes may do that at once.
+// cached returns the path of an entry of the user's cache. If the entry is missing, create makes it at a temporary
+// path. Several processes may do that at once.
 func cached(name string, create func(path string) error) (string, error) {
 	cache, err := usercache.Folder()
 	if err != nil {
@@ -32,6 +32,7 @@ func cached(name string, create func(path string) error) (string, error) {
 	return path, usercache.Ensure(path, create)
 }
 
+// snapshots has the snapshots (saved files of a guest) that this process has loaded.
 var snapshots memo.Map[Snapshot]
 
 // Cached returns the snapshot that change produces from a copy of the cached snapshot from, which may be nil. The

@@ -15,14 +15,14 @@ type Files struct {
 	// Disk is the guest's root. It must stay the same across restarts, and belongs to the Folder until the Folder is
 	// released. Without a disk, only the working folder outlives the Machine, and syncs take no time.
 	Disk *nodedisk.Disk
-	// TestFolder is set for a program of the test, which works in the root and finds this folder's files there. It is
-	// empty for a known server (a supported database), which works in /data. A known server's syncs take no time unless
-	// the disk is slow, because the host decides how long its commits take. A power cut never leaves its files extended
-	// with zeros, or Redis would not start again.
+	// TestFolder is set for a program that the test provides. That program works in the root of its disk, and finds
+	// this folder's files there. TestFolder is empty for a known server (a supported database), which works in /data. A
+	// known server's syncs take no time unless the disk is slow, because the host decides how long its commits take. A
+	// power cut never leaves its files extended with zeros, or Redis would not start again.
 	TestFolder string
 }
 
-// openFiles is what a Machine keeps open for its files. Each may be nil.
+// openFiles is what a Machine (a running guest) keeps open for its files. Each field may be nil.
 type openFiles struct {
 	scratch    *nodedisk.Disk // scratch is the disk of a guest that is not a node. It records nothing.
 	testFolder *os.File
@@ -30,7 +30,7 @@ type openFiles struct {
 
 func (o *openFiles) release(f *Folder) {
 	if o.scratch != nil {
-		_ = f.detach() // What is left is removed with the workspace.
+		_ = f.detach() // Any remaining files are removed with the workspace, the temporary folder of this process.
 		o.scratch.Close()
 	}
 	if o.testFolder != nil {
@@ -114,7 +114,8 @@ func (p *Program) installation() []string {
 	return slices.Compact([]string{prefixOf(p.Binary), prefixOf(target)})
 }
 
-// installedInPath returns the installations in PATH that a guest would not see otherwise.
+// installedInPath returns the installations of programs in PATH that are below stateFolders, where a guest would not
+// see them otherwise.
 func installedInPath() (folders []string) {
 	for _, folder := range filepath.SplitList(os.Getenv("PATH")) {
 		folder = filepath.Clean(folder)
@@ -125,7 +126,7 @@ func installedInPath() (folders []string) {
 	return folders
 }
 
-// stateFolders are the folders of the machine that hold its state. trap/layers.c hides them.
+// stateFolders are the folders in which the real machine keeps its state. trap/layers.c hides them from guests.
 var stateFolders = []string{"/tmp", "/run", "/data", "/var/tmp", "/var/lib", "/var/cache"}
 
 func isAbove(path string) func(folder string) bool {
@@ -151,7 +152,8 @@ func prefixOf(binary string) string {
 	return folder
 }
 
-// wakeAll lets the tasks that wait for descriptors run. The host may have changed a file that one of them watches.
+// wakeAll lets the guest's threads that wait for descriptors run. The host may have changed a file that one of them
+// watches.
 func (m *Machine) wakeAll() {
 	for i, t := range m.tasks() {
 		if t.state == waiting && t.object == awaitsDescriptors {

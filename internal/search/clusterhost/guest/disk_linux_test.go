@@ -52,6 +52,7 @@ func TestTheParentsOfTheTestFolderMayBePrivate(t *testing.T) {
 	require.Equal(t, "read\nscript\n", printed)
 }
 
+// A program's prefix is the folder that has the program with its libraries, such as /opt/x for /opt/x/bin/x.
 func TestThePrefixOfAProgramIsNeverASharedFolderLikeTmp(t *testing.T) {
 	for binary, want := range map[string]string{
 		"/tmp/env/bin/python": "/tmp/env", "/tmp/build/server": "/tmp/build", "/tmp/bin/server": "/tmp/bin",

@@ -62,6 +62,7 @@ func TestRestoreUndoesEveryChange(t *testing.T) {
 	require.True(t, os.SameFile(kept, link), "an unchanged file was copied again")
 }
 
+// restore watches a folder with at least eight files for changes, so that it need not compare them each time.
 func TestRestoreSkipsOnlyAWatchedFolderThatIsUntouched(t *testing.T) {
 	files, others := map[string]string{}, map[string]string{}
 	for _, name := range strings.Split("abcdefgh", "") {
@@ -123,7 +124,10 @@ func TestWhatCannotBeAGuestIsRefused(t *testing.T) {
 	require.ErrorContains(t, compileLibrary(filepath.Join(folder, "library"), "arm64"), "install gcc")
 }
 
+// A stall is checked once a second, with the CPU time that the guest has used. On a busy machine, that time grows
+// slowly.
 func TestAGuestFailsIfItHangsButNotIfTheMachineIsBusy(t *testing.T) {
+	// seconds checks a guest that uses perSecond of CPU time in each second, until it fails or 100 seconds are over.
 	seconds := func(perSecond time.Duration) (n int, err error) {
 		for s := new(stall); err == nil && n < 100; n++ {
 			err = s.check("server", time.Duration(n)*perSecond)

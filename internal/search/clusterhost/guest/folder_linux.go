@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodedisk"
 )
 
-// dataFolder is the folder of a disk that has the files of a snapshot.
+// dataFolder is the subfolder of a simulated disk that has the files of a Snapshot, the files with which a server
+// starts.
 const dataFolder = "data"
 
 // Folder has the files of a guest, which last across restarts, and its sockets.
@@ -25,7 +26,7 @@ type Folder struct {
 	restored nodedisk.Original // restored has the files as the snapshot has left them.
 	used     bool              // used says that files in the subfolders may have changed since the restore.
 
-	disk     *nodedisk.Disk // disk has its root below path. It is nil while the folder is on no disk.
+	disk     *nodedisk.Disk // disk is the node's simulated disk, which attach has moved below path; nil before.
 	diskHome string         // diskHome is where the disk's root was before attach moved it.
 	hasData  bool           // hasData says that the files of the snapshot are on the disk.
 }
@@ -89,8 +90,8 @@ func (f *Folder) Data() string {
 	return filepath.Join(f.path, dataFolder)
 }
 
-// attach moves a disk to the folder, where the user of guests can reach it. With withData, the working folder moves to
-// the disk. Nothing is copied.
+// attach moves a simulated disk's directory into this folder, where the Unix user that runs guests can reach it. With
+// withData, the working folder (see Data) moves onto the disk. Nothing is copied.
 func (f *Folder) attach(disk *nodedisk.Disk, withData bool) error {
 	if f.disk == disk {
 		return nil
@@ -119,7 +120,7 @@ func (f *Folder) attach(disk *nodedisk.Disk, withData bool) error {
 	return nil
 }
 
-// detach takes the working folder from the disk, and removes all other files of the disk. Afterwards the disk can only
+// detach moves the working folder off the disk, and removes all other files of the disk. Afterwards the disk can only
 // be closed.
 func (f *Folder) detach() error {
 	if f.disk == nil {
@@ -137,7 +138,7 @@ func (f *Folder) detach() error {
 	return scratch.Remove(root)
 }
 
-// Release gives up the folder. No Machine may run in it.
+// Release removes the folder, or keeps it for reuse. No guest may still be running in it.
 func (f *Folder) Release() error {
 	if err := f.detach(); err != nil {
 		return err

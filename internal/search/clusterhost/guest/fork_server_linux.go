@@ -82,7 +82,8 @@ func takeForkServer(command *exec.Cmd) (*forkServer, error) {
 	return s, nil
 }
 
-// fork returns a new child of this process, which leads a process group. The last of files is its working folder.
+// fork returns a new child of this process. The child leads a process group, and the last of files is its working
+// folder.
 func (s *forkServer) fork(files []*os.File) (*os.Process, error) {
 	var fds []int
 	for _, file := range files {

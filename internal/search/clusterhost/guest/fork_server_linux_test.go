@@ -26,11 +26,13 @@ func askPostgres(t *testing.T, program *Program, name string, cpu *int) (string,
 	return fmt.Sprint(results[0].Values, server.machine.Trace()), server.machine
 }
 
+// A fork server is a process that has loaded a guest's program and stopped. It is forked for each start of the guest,
+// which is faster than executing the program.
 func TestAForkedServerRunsLikeAnExecutedServer(t *testing.T) {
 	needServers(t)
 	program, _ := Postgres(t, "")
 	executed := *program
-	executed.IgnoresProcessor = false
+	executed.IgnoresProcessor = false // so that no fork server is used
 	want, _ := askPostgres(t, &executed, "a", nil)
 	for range 2 {
 		got, _ := askPostgres(t, program, "a", nil)

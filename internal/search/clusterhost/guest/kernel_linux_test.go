@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// TestIsolated is the child process that the function natively starts.
+// TestIsolated is no test, but the child process of the function natively. It brings up the loopback interface of its
+// network namespace, and then executes the program.
 func TestIsolated(t *testing.T) {
 	args := need.Arguments(t)
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
@@ -45,6 +46,8 @@ func natively(t *testing.T, path string, args ...string) string {
 	return string(printed)
 }
 
+// The C program "sequences" runs random sequences of operations on sockets and pipes. It must print the same results as
+// a guest and on the real kernel.
 func TestSocketsAsInTheKernel(t *testing.T) {
 	const perProcess, maxDifferences = 500, 5
 	path := compileProgram(t, "sequences")
@@ -94,7 +97,7 @@ func TestCallsThatWaitBehaveAsOnLinux(t *testing.T) {
 	}
 }
 
-// A container of the simulated Docker is a guest without peers.
+// This is how a container of the simulated Docker runs: as a guest whose Config names no other nodes.
 func TestAGuestWithoutPeersCannotReachOtherNodes(t *testing.T) {
 	needServers(t)
 	program, err := Find("bash", "/")

@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lacks describes each feature that the machine may lack, and what to do about it.
+// lacks describes each feature for running guests that the real machine may lack, and what to do about it.
 var lacks = []struct {
 	lack
-	fatal bool
+	fatal bool // no guest can run without the feature
 	text  string
 }{
 	{noDispatch, true, "this kernel cannot hand the system calls of an installed server to the simulation: " +
@@ -50,7 +50,8 @@ func startAtFixedAddresses(command *exec.Cmd) (fixed bool, err error) {
 	return true, err
 }
 
-// checkMachine fails the guest if the preloaded library has found that this machine lacks a required feature.
+// checkMachine fails the guest if the library that is preloaded into it has found that the real machine lacks a
+// required feature.
 func (m *Machine) checkMachine() {
 	for _, l := range lacks {
 		if l.fatal && m.world.lacks&l.lack != 0 {

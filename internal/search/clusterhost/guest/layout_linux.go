@@ -16,20 +16,20 @@ const (
 
 // world is the memory that a guest shares with the host. Times are virtual, in ns since 1970.
 type world struct {
-	now, skew           int64
-	random              uint64
-	lastID, usedTasks   int32
+	now, skew           int64    // skew is the offset of the wall clock
+	random              uint64   // the state of the random number generator
+	lastID, usedTasks   int32    // the last task ID given out; how many entries of tasks have been used
 	folder              [96]byte // the node's folder on the real machine
 	name                [64]byte // the node's name
 	trace               uint64   // a hash of which task has waited when
 	order               uint64   // random numbers for the order of turns; 0: round robin
 	running             int32    // the index of the task that has the turn, and so is the only task that runs
 	usedChildren        int32
-	lacks               lack
-	delayedCalls        CallClass
-	catchesInstructions bool
-	commitLog           [16]byte // see Program.CommitLog
-	keptFile            [24]byte // see Program.KeptFile
+	lacks               lack      // the features that the real machine lacks
+	delayedCalls        CallClass // the class of the system calls that may be delayed
+	catchesInstructions bool      // whether instructions such as cpuid and rdtsc are trapped
+	commitLog           [16]byte  // the prefix of the paths to which commits write
+	keptFile            [24]byte  // a cache file that the server must not remove; see Program.KeptFile
 	isPinned            bool
 	cpu                 uint32                 // the real CPU on which the guest runs, if it is pinned
 	refusals            [maxRefusals][128]byte // what the guest has used that is not simulated
@@ -97,13 +97,13 @@ const (
 type lack uint32
 
 const (
-	noDispatch lack = 1 << iota
+	noDispatch lack = 1 << iota // syscall user dispatch
 	noSeccomp
-	sealedVDSO
+	sealedVDSO // The vDSO cannot be replaced.
 	noWritableCode
 	noLandlock
-	noCPUIDFault
-	noCounterFault
+	noCPUIDFault   // cpuid cannot be trapped.
+	noCounterFault // Reads of the cycle counter cannot be trapped.
 	noFixedAddresses
 )
 
@@ -131,12 +131,14 @@ type network struct {
 	inboxes    [maxSockets][inboxSize]uint8 // Memory that is not touched costs nothing.
 }
 
+// networkTask is the part of a task's state that is about sockets.
 type networkTask struct {
 	result int32  // the result of the task's request: 0 or an errno; negative while the request is pending
 	epoll  uint32 // the epoll instance for which the task waits
 }
 
-// A socket is a simulated socket. The library reads from it, and sets its options. The host makes all other changes.
+// A socket is a simulated socket. The C library in trap/, which runs inside the guest, reads from it and sets its
+// options. The host makes all other changes.
 type socket struct {
 	inode    uint64 // the inode of the placeholder unix socket in the kernel; 0 until the socket is accepted
 	serial   uint32 // distinguishes the socket from earlier sockets in its slot; 0: the slot is free
@@ -192,7 +194,7 @@ const (
 	stateEdge edge = iota
 	inputEdge
 	outputEdge
-	edges
+	edges // the number of kinds
 )
 
 type socketOptions [maxOptions]int32

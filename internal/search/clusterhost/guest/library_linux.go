@@ -22,14 +22,16 @@ var librarySource embed.FS
 //go:embed sqlite/hook.c
 var sqliteHookSource string
 
-// library returns the path of the compiled library.
+// library returns the path of the compiled C library in the folder trap. It is preloaded into each guest, and
+// intercepts the guest's system calls.
 var library = sync.OnceValues(func() (string, error) {
 	return install("preload.so", libraryDigest(), func(path string) error {
 		return compileLibrary(path, runtime.GOARCH)
 	})
 })
 
-// sqliteHook returns the path of a second library, which only a service on SQLite gets.
+// sqliteHook returns the path of a second library, which reports SQLite's statements to the host. Only a service on
+// SQLite gets it.
 var sqliteHook = sync.OnceValues(func() (string, error) {
 	return install("sqlite.so", digest(runtime.GOARCH, sqliteHookSource), func(path string) error {
 		compiler := compilerCommand()

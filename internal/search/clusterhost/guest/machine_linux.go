@@ -46,14 +46,14 @@ type Config struct {
 	// the commit is neither visible nor durable, and other commits wait for it. Commit must not call methods of the
 	// Machine.
 	Commit func(conn uint64, at int64) time.Duration
-	// Shuffle draws the order in which tasks (the guest's threads and processes) run from the seed. Otherwise it is
+	// Shuffle lets Seed decide the order in which tasks (the guest's threads and processes) run. Otherwise the order is
 	// round robin.
 	Shuffle bool
 	// Delay returns how long a task is delayed before a system call of the class Delayed, while the guest has several
 	// tasks. It must not call methods of the Machine. A server is not delayed before it waits for the first time.
 	Delay    func(task int32, at int64) time.Duration
 	Delayed  CallClass
-	IsClient bool
+	IsClient bool // The program is no server: it ends by itself, and may be delayed from its start.
 	// CPU is the real CPU to which all tasks are pinned, or nil. Waking another CPU costs more than most turns. A turn
 	// is the time for which one task runs until it waits.
 	CPU *int
@@ -65,7 +65,7 @@ type Machine struct {
 	ctx     context.Context
 	command *exec.Cmd
 	shared  *memfile.Shared[world]
-	world   *world
+	world   *world // the memory that the host shares with the guest's processes
 	files   openFiles
 
 	turns        int           // a pipe to which a task writes a byte when its turn ends
@@ -77,8 +77,9 @@ type Machine struct {
 	err          error
 }
 
-// The process IDs that a guest sees are larger than any real ID of Linux, so an ID that escapes the library matches no
-// process.
+// The process IDs that a guest sees are larger than any real ID of Linux. So if such an ID reaches the kernel without
+// being translated by the preloaded library (see trap/), it matches no process. Each start of a node (Config.Life) has
+// its own range of IDs.
 const (
 	firstID    = 5_000_000
 	idsPerLife = 100_000
@@ -132,9 +133,9 @@ func Start(ctx context.Context, config Config) (*Machine, error) {
 	return m, nil
 }
 
-// startProcess uses a fork server only for programs that do not depend on their addresses. On a machine that randomizes
-// addresses, all forks of one server would have the same addresses: a run would seem to repeat, and then fail to
-// replay.
+// startProcess starts the guest's first process. A fork server, a prepared process that forks for each start, is used
+// only for programs that do not depend on their memory addresses. On a machine that randomizes addresses, all forks of
+// one server would have the same addresses: a run would seem to repeat, and then fail to replay.
 func (m *Machine) startProcess() error {
 	ignoresAddresses := m.config.Program.IgnoresProcessor
 	if ignoresAddresses && m.config.Files.TestFolder == "" {

@@ -29,6 +29,7 @@ func needServers(t *testing.T) {
 	need.Redis(t)
 }
 
+// The library is the C code that is loaded into each guest to intercept its system calls.
 func TestTheLibraryCompilesWithoutWarnings(t *testing.T) {
 	need.CC(t)
 	for _, arch := range slices.Compact([]string{runtime.GOARCH, "arm64"}) {
@@ -99,9 +100,11 @@ func TestAServerWithThreadsHasTheTimeAndTheSeedOfTheRun(t *testing.T) {
 	require.NotEqual(t, first, replies(2))
 }
 
-// Postgres returns the server and its files after a migration. An external test sets it, to avoid an import cycle.
+// Postgres returns the PostgreSQL program, and a snapshot of its files after a migration. A file of the external test
+// package sets it, to avoid an import cycle.
 var Postgres func(t *testing.T, migration string) (*Program, *Snapshot)
 
+// logIn opens a session on a server that runs outside of a cluster.
 func logIn(t *testing.T, server *Alone) *postgres.Session {
 	conn, err := server.Dial()
 	require.NoError(t, err)
@@ -110,7 +113,7 @@ func logIn(t *testing.T, server *Alone) *postgres.Session {
 	return session
 }
 
-// queryOn starts PostgreSQL after a migration, and returns a value.
+// queryOn starts PostgreSQL after a migration, runs sql, and returns the first value of its result.
 func queryOn(t *testing.T, migration, sql string) string {
 	program, snapshot := Postgres(t, migration)
 	server := &Alone{}
@@ -188,7 +191,7 @@ func TestADelayedCommitIsNotVisibleUntilItEnds(t *testing.T) {
 	require.Equal(t, "1", count("SELECT count(*) FROM t"))
 }
 
-// TestHost is the process that TestAnotherUserGetsTheSameRunAndAKillLeavesNothing starts.
+// TestHost is a helper process of the next test. It prints the result of a query, and waits to be killed.
 func TestHost(t *testing.T) {
 	need.Arguments(t)
 	folder, err := group.TempFolder("nodes")
@@ -197,6 +200,8 @@ func TestHost(t *testing.T) {
 	io.Copy(io.Discard, os.Stdin)
 }
 
+// A run gives the same result under another user of the operating system. When its host is killed, no process of the
+// server and no temporary file remains.
 func TestAnotherUserGetsTheSameRunAndAKillLeavesNothing(t *testing.T) {
 	needServers(t)
 	want, home, temporary := queryOn(t, randomRow, readRow), publicFolder(t), publicFolder(t)
@@ -214,7 +219,7 @@ func TestAnotherUserGetsTheSameRunAndAKillLeavesNothing(t *testing.T) {
 	require.NoError(t, err)
 	printed, err := host.StdoutPipe()
 	require.NoError(t, err)
-	host.Stderr = new(bytes.Buffer) // Wait returns when the guard that removes the workspace has closed it, too
+	host.Stderr = new(bytes.Buffer) // makes Wait also wait for the cleanup process, which inherits it
 	require.NoError(t, host.Start())
 	line, _ := bufio.NewReader(printed).ReadString('\n')
 	servers := processesIn(t, temporary)
@@ -248,7 +253,8 @@ func processesIn(t *testing.T, folder string) (pidfds []int) {
 	return pidfds
 }
 
-// Otherwise the initializer's incomplete files would stay in the cache.
+// An initializer is a program such as initdb. If it exits with an error code but without output, it must count as
+// failed, or its incomplete files would stay in the cache.
 func TestAnInitializerThatDiesSilentlyHasFailed(t *testing.T) {
 	needServers(t)
 	shell, err := Find("sh", "/")

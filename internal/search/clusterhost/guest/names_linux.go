@@ -75,7 +75,8 @@ func (s *stack) resolve(name string, kind dnsmessage.Type) resolution {
 		address = s.address
 	case shm.IsNodeName(name) && s.m.config.NameOf != nil:
 		return resolveNode(s.m.config.Names, name, kind)
-	// Do not report this look-up as refused: the resolver has already asked for the name without the suffix.
+	// The resolver retries a failed name with the search domain "invalid". Do not report that look-up as refused: the
+	// resolver has already asked for the name without the suffix.
 	case strings.HasSuffix(name, ".invalid"):
 		return resolution{code: dnsmessage.RCodeNameError}
 	default:

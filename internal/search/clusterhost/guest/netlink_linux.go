@@ -7,12 +7,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file tells a guest its network interfaces, as rtnetlink(7) does for getifaddrs. They are the interfaces of a Go
-// node; see also trap/interfaces.c.
+// This file tells a guest its network interfaces, as rtnetlink(7) does for getifaddrs. A guest sees the same interfaces
+// as a node that runs a Go program; see also trap/interfaces.c.
 
 type networkInterface struct {
 	name       string
-	hardware   uint16
+	hardware   uint16 // the ARPHRD_ type of the link
 	flags, mtu uint32
 	scope      uint8
 	address    netip.Addr
@@ -31,7 +31,7 @@ func (s *stack) interfaces() []networkInterface {
 	}
 }
 
-// encode returns a fixed-size structure as the kernel has it.
+// encode returns the bytes of a fixed-size structure, in the kernel's layout.
 func encode[T unix.NlMsghdr | unix.NlMsgerr | unix.IfInfomsg | unix.IfAddrmsg | unix.RtAttr | uint32](value T) []byte {
 	encoded, _ := binary.Append(nil, binary.NativeEndian, value) // all these types have a fixed size
 	return encoded

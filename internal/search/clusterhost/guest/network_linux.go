@@ -6,32 +6,34 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// Event is what passes between a guest and another node, in either direction. It stands for a shm.Frame.
+// Event is what passes between a guest and another node, in either direction. It corresponds to a shm.Frame, the
+// message between simulated machines, and has the same kinds (FrameData, FrameDial and so on).
 type Event struct {
 	Kind uint64
-	At   int64 // set by the guest
+	At   int64 // virtual time of sending; set only in events from the guest
 	Conn uint64
 	Data []byte
 
-	Address, Port, From uint32        // the Peer, Port and From of the frame
-	Thread              int32         // for a FrameData of the guest: the task that has written last
-	Timeouts            shm.Timeouts  // of a FrameTimeouts
-	Patience            time.Duration // of a FrameDial: how long the guest waits for the reply
-	// ReturnsAfter is set for a datagram of the name server, which the guest itself is to receive that much later.
+	Address, Port, From uint32        // the other node's address, the receiver's port and the sender's port
+	Thread              int32         // in a FrameData from the guest: the thread that wrote last
+	Timeouts            shm.Timeouts  // in a FrameTimeouts: the TCP timeouts of the socket
+	Patience            time.Duration // in a FrameDial: how long the guest waits for the reply
+	// ReturnsAfter is set for a reply of the simulated name server. The datagram goes back to the guest itself, after
+	// this delay.
 	ReturnsAfter time.Duration
 	// ReportsCommit asks for a call of Config.Commit if PostgreSQL commits because of this data.
 	ReportsCommit bool
 }
 
-// confirmedAt is how many bytes a program reads before they are confirmed to its peer, which may then send more, as on
-// a Go node.
+// confirmedAt is how many bytes a program reads before they are acknowledged to its peer, which may then send more. A
+// node that runs a Go program has the same flow control.
 const confirmedAt = 16 << 10
 
 // linuxTimeouts are the defaults of tcp(7).
 var linuxTimeouts = shm.Timeouts{Idle: 7200, Interval: 75, Count: 9}
 
-// Dial opens a connection to a port of the guest, and reports whether it listens there. Call Accept next. A connection
-// from 127.0.0.1 is the host's own: neither side confirms what it has read.
+// Dial opens a connection to a port of the guest, and reports whether the guest listens there. Call Accept next. A
+// connection from 127.0.0.1 belongs to the host and has no flow control: neither side acknowledges what it has read.
 func (m *Machine) Dial(id uint64, port, peerAddress, peerPort uint32) bool {
 	return !m.Ended() && m.network.dial(id, port, peerAddress, peerPort)
 }
@@ -49,7 +51,7 @@ func (m *Machine) Receive(e Event) bool {
 	return true
 }
 
-// Refusals returns what the guest has wanted from outside the cluster, such as "tcp 192.0.2.1:80".
+// Refusals returns the addresses outside the cluster that the guest has tried to reach, such as "tcp 192.0.2.1:80".
 func (m *Machine) Refusals() []string { return m.network.refused }
 
 // Sought returns the first ports on the guest's own addresses to which it has tried to connect while nothing listened

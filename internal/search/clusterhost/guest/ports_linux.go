@@ -31,13 +31,14 @@ func numberOf(address netip.Addr) uint32 { return binary.BigEndian.Uint32(addres
 
 func (s *stack) isLocal(address netip.Addr) bool { return address.IsLoopback() || address == s.address }
 
-// isNode reports whether the guest may send to an address of another machine.
+// isNode reports whether an address belongs to the other nodes of the cluster, to which the guest may send.
 func (s *stack) isNode(address netip.Addr) bool {
 	return s.m.config.NameOf != nil && address.Is4() && address.As4()[0] == 10 &&
 		uint64(numberOf(address)) != shm.AddressOf(shm.HostName)
 }
 
-// remoteOf returns the node and the port to which a TCP connection leads. ok is false if it stays within the guest.
+// remoteOf returns the node and the port to which a TCP connection leads. A port of the loopback address may be
+// forwarded to another node. ok is false if the connection stays within the guest.
 func (s *stack) remoteOf(to endpoint) (address, port uint32, ok bool) {
 	if !s.isLocal(to.addr()) {
 		return numberOf(to.addr()), to.Port, true
@@ -129,7 +130,7 @@ func (s *stack) bind(k *socket, to endpoint) unix.Errno {
 	return 0
 }
 
-// unbind gives up the parts of an address that the program has not chosen.
+// unbind gives up the parts of a socket's address that were assigned automatically, and not by a call of bind.
 func (k *socket) unbind() {
 	switch {
 	case k.boundAddress:
@@ -196,7 +197,7 @@ func (k *socket) rank(p protocol, from, to endpoint) int {
 }
 
 // find returns the socket that receives what is sent to an address, or nil. If several sockets share the address, the
-// sender's port selects among them, as on a Go node.
+// sender's port selects among them, as it does on a node that runs a Go program.
 func (s *stack) find(p protocol, from, to endpoint) *socket {
 	var found []*socket
 	best := 1

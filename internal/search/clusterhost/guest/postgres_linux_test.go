@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/migrate"
 )
 
+// TestMain gives the tests of package guest a real PostgreSQL server with a migration applied. They cannot import
+// package servers themselves, because that would be an import cycle.
 func TestMain(m *testing.M) {
 	leftovers.RunGuardIfAsked()
 	guest.Postgres = func(t *testing.T, migration string) (*guest.Program, *guest.Snapshot) {

@@ -27,14 +27,14 @@ type Program struct {
 	// The following fields are set for known servers: the databases that package servers supports.
 	Port             int
 	StopSignal       syscall.Signal // for a clean shutdown
-	IgnoresProcessor bool           // Nothing that the server does depends on addresses, its cycle counter or cpuid.
+	IgnoresProcessor bool           // The server's behavior does not depend on addresses, the cycle counter or cpuid.
 	Spins            bool           // The server waits in loops without a system call; see trap/spins.c.
 	CommitLog        string         // the prefix, at most 15 bytes, of the paths to which commits write
 	// KeptFile is the name, at most 23 bytes, of a cache file that the server removes when it starts. A snapshot is
 	// taken after a clean shutdown, so its cache is valid, and the first start keeps the file.
 	KeptFile string
 
-	library string
+	library string // the path of the library that is preloaded into the program to simulate its environment
 }
 
 var programs memo.Map[Program]
@@ -86,8 +86,8 @@ func IsInstalled(name, folder string) bool {
 	return err != nil // not written in Go
 }
 
-// CheckPreload makes sure that the library is loaded into the program. The dynamic loader only warns if it is not, and
-// the server would then open a real port.
+// CheckPreload makes sure that windtunnel's library is loaded into the program through LD_PRELOAD. The dynamic loader
+// only warns if it is not, and the server would then open a real port.
 func (p *Program) CheckPreload() (err error) {
 	p.Binary, err = filepath.Abs(p.Binary)
 	if err != nil {

@@ -57,6 +57,7 @@ func TestThreadsProcessesSignalsAndTimersBehaveAsOnLinux(t *testing.T) {
 	}
 }
 
+// The library is the C code in the folder trap, which intercepts the system calls of a guest.
 func TestTheKernelBlocksAGuestThatBypassesTheLibrary(t *testing.T) {
 	folder := publicFolder(t)
 	static := compileProgram(t, "outside", "-static")
@@ -97,6 +98,7 @@ func TestProcSysAndDevRevealNothingOfTheRealMachine(t *testing.T) {
 	}
 }
 
+// WINDTUNNEL_SPINS turns on the spin timer, a real timer that interrupts a guest in a busy loop.
 func TestAGuestSeesNeitherTheRealCPUNorTheSpinTimer(t *testing.T) {
 	path := compileProgram(t, "leaks", "-l:libstdc++.so.6")
 	draw := func(seed uint64) string {
@@ -167,7 +169,7 @@ func TestTheSeedOrdersThreadsAndADelayLosesAnUpdate(t *testing.T) {
 	require.Equal(t, "ab 10", printed)
 }
 
-// TestLacking is the child process that TestWhatAMachineLacksIsSaid starts.
+// TestLacking is the child process that TestMissingKernelFeaturesAreReported starts.
 func TestLacking(t *testing.T) {
 	need.Arguments(t)
 	program, err := Find("true", "/")
@@ -176,11 +178,12 @@ func TestLacking(t *testing.T) {
 	fmt.Println(m.Err(), m.Warnings())
 }
 
-func TestWhatAMachineLacksIsSaid(t *testing.T) {
+func TestMissingKernelFeaturesAreReported(t *testing.T) {
 	const noRandomize, archPrctl, setCPUID = 0x40000, 158, 0x1012
-	without := compileProgram(t, "without")
+	without := compileProgram(t, "without") // runs a command for which one system call is denied
 	self, err := os.Executable()
 	require.NoError(t, err)
+	// For each expected output, the number and the first argument of the system call that is denied.
 	denied := map[string][2]int{
 		"^this kernel has no seccomp":                  {unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER},
 		"^<nil> .*no Landlock":                         {unix.SYS_LANDLOCK_CREATE_RULESET, 0},

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodedisk"
 )
 
-// Snapshot is the files with which a server starts.
+// Snapshot is a folder with the files with which a server, such as PostgreSQL, starts.
 type Snapshot struct {
 	path    string
 	folders map[string]*Snapshot
@@ -24,11 +24,11 @@ type Snapshot struct {
 	files map[string]time.Time
 }
 
-// The permissions and the time that a server finds. PostgreSQL refuses files that others can read.
+// The permissions and times that a server sees on its files. PostgreSQL refuses files that others can read.
 const (
 	fileMode   = 0o600
 	folderMode = 0o700 | fs.ModeDir
-	before2002 = 1e18 // ns since 1970: no file that a server writes has such a time
+	before2002 = 1e18 // ns since 1970; bounds the snapshot's times, so that any later time shows a write
 )
 
 // stampOf derives a file's modification time from a hash of its content. Guests see the time, so it must be the same in
@@ -203,7 +203,8 @@ func (s *Snapshot) describeFile(path string) (o nodedisk.Original, err error) {
 	return o, err
 }
 
-// normalize gives a file or folder to the user of guests, with a mode and a time, unless it has these already.
+// normalize makes the user that guests run as the owner of a file or folder, and sets its mode and modification time.
+// It does nothing if the mode and the time are right already.
 func normalize(path string, mode fs.FileMode, modified time.Time) (fs.FileInfo, error) {
 	info, err := os.Lstat(path)
 	if err != nil || info.Mode() == mode && info.ModTime().Equal(modified) {

@@ -19,22 +19,22 @@ import (
 // stack is a guest's network stack: it binds, connects and closes simulated sockets, and carries their data.
 // trap/sockets.h describes the part that runs inside the guest. No thread of the guest runs during these methods.
 type stack struct {
-	m       *Machine
-	shared  *network
+	m       *Machine // the running guest
+	shared  *network // the sockets, in the memory that the guest shares with the host
 	address netip.Addr
 
-	// monitor is an epoll instance with the descriptor of each socket, which is always ready. The kernel removes an
-	// entry when the last copy of its descriptor is closed.
+	// monitor is an epoll instance with the descriptor of each socket; these descriptors are always ready. The kernel
+	// removes an entry when the last copy of its descriptor is closed, so epoll_wait lists the sockets that are open.
 	monitor int
-	open    []unix.EpollEvent
+	open    []unix.EpollEvent // a buffer for that list
 
 	conns    map[uint64]*conn
 	bySocket map[*socket]*conn
-	local    []Event // the events that are on their way over loopback
-	dials    uint64
-	ports    uint32 // how many ephemeral ports were tried
-	refused  []string
-	sought   []int // see Machine.Sought
+	local    []Event  // the events that are on their way over loopback
+	dials    uint64   // how many connections the guest has requested
+	ports    uint32   // how many ephemeral ports were tried
+	refused  []string // what the guest has tried to reach outside the cluster
+	sought   []int    // ports of the guest itself to which it has tried to connect while nothing listened
 	// hidden has the ports at which another node was refused, because the guest listens on loopback only.
 	hidden map[uint32]bool
 }
@@ -242,6 +242,7 @@ func (s *stack) closeUnused() {
 	s.deliverLocal()
 }
 
+// isHeld reports whether a task's blocked call keeps the socket open, although its descriptors may be closed.
 func (s *stack) isHeld(k *socket) bool {
 	return k.holder != 0 && slices.ContainsFunc(s.m.tasks(), func(t task) bool {
 		return t.id == k.holder && t.state != free

@@ -15,12 +15,12 @@ type conn struct {
 	socket *socket
 	peer   peerKind
 
-	unsent   []byte // the data that the guest has written since the last exchange
+	unsent   []byte // the data that the guest has written since the last flushConn
 	writer   int32  // the ID of the task that has written last
-	withheld []byte // the data that has arrived, and for which the inbox has no room yet
+	withheld []byte // the data that has arrived, and for which the socket's receive buffer (inbox) has no room yet
 	ending   bool   // the peer sends nothing after the data in withheld
 
-	// The values that were last reported to the cluster.
+	// The values that were last reported to the host: the socket's timeouts, and whether it has unread data.
 	timeouts shm.Timeouts
 	unread   bool
 }
@@ -49,6 +49,7 @@ func (s *stack) removeConn(c *conn) {
 	delete(s.bySocket, c.socket)
 }
 
+// connAt returns the ID of the connection whose socket has this index (slot) in the table of sockets.
 func (s *stack) connAt(slot int) (uint64, bool) {
 	if c := s.bySocket[&s.shared.sockets[slot%maxSockets]]; c != nil {
 		return c.id, true
@@ -202,7 +203,7 @@ func (o *socketOptions) dialTime() (total time.Duration) {
 	return total
 }
 
-// receiveSegment handles an event from the other end of a connection.
+// receiveSegment handles an event from the other end of a connection, and reports whether the connection exists.
 func (s *stack) receiveSegment(e Event) bool {
 	c := s.conns[e.Conn]
 	if c == nil {
@@ -221,7 +222,7 @@ func (s *stack) receiveSegment(e Event) bool {
 		c.withheld, k.reportsCommit = append(c.withheld, e.Data...), e.ReportsCommit
 		s.fill(c)
 	case shm.FrameTaken:
-		s.confirm(k, e.Port)
+		s.confirm(k, e.Port) // In this kind of frame, Port is a number of bytes.
 	case shm.FrameEnd:
 		c.ending = true
 		s.fill(c)
@@ -288,7 +289,7 @@ func (s *stack) sendBytes(k *socket, r pendingRequest) {
 	}
 }
 
-// flushConns passes on what the guest has written and read, in the order of the slots.
+// flushConns tells the peers what the guest has written and how much it has read, in the order of the socket table.
 func (s *stack) flushConns() {
 	for _, k := range s.sockets {
 		if c := s.bySocket[k]; c != nil && k.state == connected {

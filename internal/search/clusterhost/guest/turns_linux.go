@@ -43,7 +43,7 @@ func (m *Machine) checkTurns(turns int) error {
 // nextReady returns the task that runs next, or -1.
 func (m *Machine) nextReady() int {
 	tasks, from := m.tasks(), int(m.world.running)
-	if m.world.order != 0 { // Start at a random task, as the library does for the threads of a process.
+	if m.world.order != 0 { // Start at a random task, as the library in trap/ does for a process's threads.
 		m.world.order = m.world.order*lcgFactor + lcgIncrement
 		from = int(m.world.order >> 33)
 	}
@@ -73,6 +73,7 @@ func (m *Machine) giveTurn(i int) {
 // maxTurn is for how long a task may compute in one turn, and for how long it may wait in real time.
 const maxTurn = 20 * time.Second
 
+// await waits until the turn of task i ends, its process exits, or the guest fails.
 func (m *Machine) await(i int, pid int32) {
 	events := []unix.PollFd{{Fd: int32(m.turns), Events: unix.POLLIN}, {Fd: int32(m.pidfd(pid)), Events: unix.POLLIN}}
 	var stall stall
@@ -111,8 +112,8 @@ func poll(events []unix.PollFd) (int, error) {
 
 // stall watches a turn that takes long, and fails the guest if the task hangs. A busy machine alone never causes that.
 type stall struct {
-	seconds, idle int
-	first, latest time.Duration // CPU time of the process
+	seconds, idle int           // the seconds since the turn began, and since the process last used the CPU
+	first, latest time.Duration // the CPU time of the process at the first and at the latest check
 }
 
 // check is called once a second.

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-const maxDatagram4, maxDatagram6 = 65507, 65527 // bytes
+const maxDatagram4, maxDatagram6 = 65507, 65527 // the largest UDP payloads over IPv4 and IPv6, in bytes
 
 // associate connects a UDP socket.
 func (s *stack) associate(k *socket, wanted endpoint) unix.Errno {
@@ -61,7 +61,8 @@ func (s *stack) sendDatagram(k *socket, wanted endpoint, data []byte) unix.Errno
 	return 0
 }
 
-// receiveDatagram takes a datagram from another node, or the reply that a datagram of this node had no receiver.
+// receiveDatagram takes a datagram from another node, or the reply that a datagram of this node had no receiver. It
+// reports whether a socket has taken the event.
 func (s *stack) receiveDatagram(e Event) bool {
 	from, to := endpointOf(addrOf(e.Address), e.From), endpointOf(s.address, e.Port)
 	if from.addr().IsLoopback() { // the name server
@@ -79,6 +80,7 @@ func (s *stack) receiveDatagram(e Event) bool {
 	return true
 }
 
+// refuseDatagram tells a socket that its datagram had no receiver, as an ICMP "port unreachable" does.
 func (s *stack) refuseDatagram(k *socket) {
 	k.pendingError = int32(unix.ECONNREFUSED)
 	s.notify(k, stateEdge)

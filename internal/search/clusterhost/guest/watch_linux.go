@@ -7,13 +7,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A folderWatcher learns from the kernel whether files in a folder may have changed, so that restore need not check
-// each file. If the kernel does not let it watch, all folders count as changed.
+// A folderWatcher learns from the kernel whether files in a folder may have changed, so that Snapshot.restore need not
+// check each file. If the kernel does not let it watch, all folders count as changed.
 type folderWatcher struct {
 	mu      sync.Mutex       // guards the maps, and the reading of events
 	fd      int              // an inotify instance, or -1
 	folders map[int32]uint64 // the inode for each watch that has had no event
-	quiet   map[uint64]bool  // the set of the values of the map folders
+	quiet   map[uint64]bool  // the inodes of the folders that have had no event
 }
 
 var watcher = sync.OnceValue(func() *folderWatcher {
@@ -24,7 +24,7 @@ var watcher = sync.OnceValue(func() *folderWatcher {
 	return &folderWatcher{fd: fd, folders: map[int32]uint64{}, quiet: map[uint64]bool{}}
 })
 
-// watch begins to watch a folder until its first change. A write through memory shows when the file is closed.
+// watch begins to watch a folder until its first change. A write through mmap is noticed when the file is closed.
 func (w *folderWatcher) watch(path string, inode uint64) {
 	const changes = unix.IN_ALL_EVENTS &^ (unix.IN_ACCESS | unix.IN_OPEN | unix.IN_CLOSE_NOWRITE)
 	w.mu.Lock()

@@ -44,7 +44,7 @@ var readingCapabilities = sync.OnceValue(func() []uintptr {
 	return []uintptr{unix.CAP_DAC_READ_SEARCH}
 })
 
-// handOver gives a file to the user of guests.
+// handOver makes the user "nobody" the owner of a file, if guests run as that user.
 func handOver(path string) error {
 	if !isRoot() {
 		return nil
@@ -73,7 +73,7 @@ var workspace = sync.OnceValues(func() (string, error) {
 // temporaryFolder returns TMPDIR, unless guests cannot use it.
 func temporaryFolder() string {
 	const fallback, maxLength = "/tmp", 45 // the path of a unix socket has at most 107 bytes
-	const preloadSeparators = " :"
+	const preloadSeparators = " :"         // LD_PRELOAD splits its value at these characters
 	folder := os.TempDir()
 	if !filepath.IsAbs(folder) || len(folder) > maxLength || strings.ContainsAny(folder, preloadSeparators) {
 		return fallback

@@ -16,7 +16,7 @@ type Conn struct {
 	sockets [2]socket // the client's socket, then the server's
 	ended   *Endpoint // ended is the first node that has stopped sending, or nil.
 	Request []byte    // Request is the first frame of the latest request of the client. The caller of Send sets it.
-	Replied bool      // Replied says that the server has sent something since.
+	Replied bool      // Replied says that the server has sent something since that request.
 }
 
 // socket is one end of a connection. Its times are in ns since 1970, and 0 means none.
@@ -81,7 +81,7 @@ func (s *socket) nextProbe(from int64) int64 {
 	return first + (max(from-first, 0)+interval-1)/interval*interval
 }
 
-// fallSilent notes that the peer, which has responded to all probes so far, can no longer respond.
+// fallSilent notes that the peer, which has responded to all probes so far, cannot respond from now on.
 func (s *socket) fallSilent(now int64) {
 	s.silent = now
 	if idle := s.Idle * int64(time.Second); s.KeepAlive != 0 && idle > 0 && now > s.heard {
@@ -92,8 +92,8 @@ func (s *socket) fallSilent(now int64) {
 // Conn returns the connection with a number, or nil if it has ended.
 func (nw *Network) Conn(id uint64) *Conn { return nw.conns[id] }
 
-// Forget removes a connection whose socket on a node has ended, and notifies nobody. On a realistic network the peer
-// keeps its timeouts, because the notice may never arrive.
+// Forget removes a connection whose socket on a node has ended, and notifies nobody. On a Realistic network the peer
+// keeps its socket and its timeouts, because the frame that announces the end may never arrive.
 func (nw *Network) Forget(id uint64, n *Endpoint) {
 	if conn := nw.conns[id]; conn != nil && nw.Realistic {
 		own, _ := conn.ends(n)
@@ -158,7 +158,8 @@ func (nw *Network) AwaitsStoppedNode(test *Endpoint) bool {
 	return false
 }
 
-// NoteSocket takes a frame in which a node tells the host about its end of a connection.
+// NoteSocket handles a frame in which a node tells the host about its end of a connection: whether it has unread data,
+// or which timeouts it has.
 func (nw *Network) NoteSocket(n *Endpoint, f Frame) {
 	conn := nw.conns[f.Conn]
 	if conn == nil {
@@ -204,7 +205,8 @@ func (nw *Network) stopTimer(s *socket) {
 	s.due, nw.timers = 0, slices.DeleteFunc(nw.timers, func(other *socket) bool { return other == s })
 }
 
-// nextBreak returns when a socket finds its connection broken, and by which frame. It notes if the peer is silent.
+// nextBreak returns when a socket finds its connection broken, and the kind of the frame that it then receives. It also
+// updates whether the socket's peer is silent.
 func (nw *Network) nextBreak(conn *Conn, s *socket) (at int64, kind uint64) {
 	_, peer := conn.ends(s.node)
 	out := nw.findStream(conn.id, s.node)
@@ -261,7 +263,7 @@ func (nw *Network) AwaitsTimeout(n *Endpoint) bool {
 	return slices.ContainsFunc(nw.timers, func(s *socket) bool { return s.node == n })
 }
 
-// ConnsOf returns the connections of which a node has a socket, in their order.
+// ConnsOf returns the connections of which a node has a socket, sorted by their numbers.
 func (nw *Network) ConnsOf(n *Endpoint) (conns []*Conn) {
 	for _, id := range slices.Sorted(maps.Keys(nw.conns)) {
 		own, peer := nw.conns[id].ends(n)

@@ -15,14 +15,14 @@ import (
 // Frame is a message between nodes: a shm.Frame with its data.
 type Frame struct {
 	Kind uint64
-	At   int64 // virtual time at which it was sent, or arrives, in ns since 1970
-	Conn uint64
+	At   int64  // virtual time at which it was sent, or arrives, in ns since 1970
+	Conn uint64 // identifies the connection
 	Peer uint64 // the receiver's address; on delivery, the sender's
-	Port uint64
-	From uint64
+	Port uint64 // the receiver's port; for FrameSignal, the number of the signal
+	From uint64 // the sender's port
 	Data []byte
 
-	Thread, Parent uint64 // see shm.Frame
+	Thread, Parent uint64 // the sending goroutine or thread, and the goroutine that started it
 	Event          uint64 // the ID of the trace event that sent the frame, if the run is recorded
 }
 
@@ -85,7 +85,7 @@ func (f Frame) Text() string {
 	return excerpt(f.Data)
 }
 
-// maxExcerpt is the number of characters that a trace has of a line of a message.
+// maxExcerpt is how many characters of a message's line a trace shows.
 const maxExcerpt = 80
 
 // excerpt returns the first line of a text message, plus the first line of its body if it has a header as in HTTP. For

@@ -37,9 +37,9 @@ type Endpoint struct {
 type Network struct {
 	Clock   *eventqueue.Queue
 	Chooser choice.Chooser
-	Label   func(name string) string // names a node in the labels of choices
-	MaxSlow time.Duration            // the most that slow links add to the latency
-	OnSend  func(from, to *Endpoint, f Frame) (event uint64)
+	Label   func(name string) string                         // names a node in the labels of choices
+	MaxSlow time.Duration                                    // the most that slow links add to the latency
+	OnSend  func(from, to *Endpoint, f Frame) (event uint64) // called for a frame that is dropped
 	OnDrop  func(f Frame, why string)
 	OnWay   func(from, to *Endpoint, f Frame, sent int64) // called for a frame that nothing has held or dropped
 
@@ -52,7 +52,8 @@ type Network struct {
 	timers     []*socket              // the sockets whose timeouts are planned
 	partitions []*Partition
 	streams    map[uint64]*stream // one direction of each connection, if the network is realistic
-	sendingAt  int64              // the time of the frame that a stream is taking, which is ahead of the clock; or 0
+	// The send time of the frame that a stream is accepting, which is ahead of the clock; or 0.
+	sendingAt int64
 }
 
 // Reset removes all connections and partitions, and all but the given endpoints. It restores the default latency.
@@ -92,12 +93,14 @@ func (nw *Network) ExtraLatency(level int) time.Duration {
 
 // wire is one direction of the link between two nodes.
 type wire struct {
-	delays *choice.Stream
-	timers *choice.Stream // timers is nil until a stream has lost a packet.
-	window int64          // window identifies the sender's window, all of whose frames have one latency.
-	extra  time.Duration
-	latest int64   // latest is when the last TCP frame arrives. Later frames do not overtake it.
-	held   []Frame // held has the frames that a partition stops.
+	delays *choice.Stream // delays has the choices of the latencies.
+	// Timers has the choices for retransmission timers. It is nil until a stream has lost a packet.
+	timers *choice.Stream
+	// Window is the sender's Ran at its last frame. All frames of one window have the same latency.
+	window int64
+	extra  time.Duration // extra is the latency beyond MinLatency in that window.
+	latest int64         // latest is when the last TCP frame arrives. Later frames do not overtake it.
+	held   []Frame       // held has the frames that a partition stops.
 }
 
 // RetransmitDelay is the retransmission timeout: how long after a partition or a reboot a peer sends its data again.

@@ -32,6 +32,7 @@ func (p *Partition) covers(from, to *Endpoint) bool {
 	return !p.Open && (crosses(from.Name, to.Name) || !p.OneWay && crosses(to.Name, from.Name))
 }
 
+// blocks reports whether the partition lets nothing pass from one node to another.
 func (p *Partition) blocks(from, to *Endpoint) bool { return p.Loss == 0 && p.covers(from, to) }
 
 // stops reports whether a frame cannot pass. The handshake of a connection needs both directions.
@@ -39,7 +40,7 @@ func (p *Partition) stops(from, to *Endpoint, f Frame) bool {
 	return p.blocks(from, to) || f.Kind == shm.FrameDial && p.blocks(to, from)
 }
 
-// maxLosses is how often in a row a packet is lost at most.
+// maxLosses is the maximum number of times in a row that one packet is lost.
 const maxLosses = 3
 
 // losses decides how often the next packet is lost before it passes.
@@ -86,7 +87,8 @@ func (nw *Network) SetPartitions(partitions []*Partition) {
 	nw.SetAllTimers()
 }
 
-// release delivers the frames of a wire that were held by partitions that have ended, as if they were retransmitted.
+// release delivers the frames from one node to another that were held by partitions that have ended, as if they were
+// retransmitted.
 func (nw *Network) release(from, to *Endpoint) {
 	w := nw.wires[[2]*Endpoint{from, to}]
 	if w == nil || nw.Separated(from, to) {

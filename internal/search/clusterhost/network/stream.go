@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// stream is one direction of a connection on a realistic network, and the tcptime.Path of its sender. It outlives its
-// Conn while it has frames to retransmit. All its times are the times at which frames are sent.
+// stream is one direction of a connection on a network that simulates TCP's retransmissions. It implements tcptime.Path
+// for its sender. It outlives its Conn while it has frames to retransmit. All its times are the times at which frames
+// are sent.
 type stream struct {
 	nw       *Network
 	conn     uint64
@@ -180,6 +181,8 @@ func (s *stream) isOrphan() bool {
 	return own.gone
 }
 
+// giveUp ends the connection after too many retransmissions. The sender's process, if it has the socket, gets a
+// timeout.
 func (s *stream) giveUp() {
 	if !s.isOrphan() {
 		s.nw.Arrive(s.from, Frame{Kind: shm.FrameTimedOut, At: int64(s.Now()), Conn: s.conn, Peer: s.to.Address})
@@ -209,6 +212,7 @@ func (s *stream) Draw(n int) int {
 
 func (s *stream) Latency() time.Duration { return s.nw.latency(s.from, s.to) }
 
+// Carries draws whether one packet reaches the peer.
 func (s *stream) Carries() bool { return s.carries(Frame{}) }
 
 func (s *stream) carries(f Frame) bool {
@@ -237,6 +241,8 @@ func (s *stream) Deliver(f Frame) {
 	s.nw.deliverInOrder(s.from, s.to, f, sent)
 }
 
+// Responded is called when the peer's response to a packet gets through. If the peer's socket is gone, that response is
+// a reset.
 func (s *stream) Responded() {
 	if s.reverse.aborted && !s.aborted {
 		reset := Frame{Kind: shm.FrameReset, At: int64(s.Now() + s.Latency()), Conn: s.conn, Peer: s.to.Address}
@@ -245,6 +251,7 @@ func (s *stream) Responded() {
 	}
 }
 
+// TimedOut is called before each retransmission by the timer.
 func (s *stream) TimedOut(retransmissions int) {
 	limit := tcptime.MaxRetransmissions
 	if s.isOrphan() {

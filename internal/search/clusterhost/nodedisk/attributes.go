@@ -18,7 +18,8 @@ type attributeChange struct {
 	extended map[string][]byte
 }
 
-// setAttributes applies a record that sets the permissions and the time of a file, or changes an extended attribute.
+// setAttributes applies the record of an operation that sets the permissions and the time of a file, or changes an
+// extended attribute.
 func (i *inode) setAttributes(r record) {
 	before := attributeChange{r.Number, r.stack, i.mode, i.extended}
 	i.touched = r.Number
@@ -50,8 +51,8 @@ func (i *inode) changesAfter(number uint64) []attributeChange {
 	return i.attributeChanges[at:]
 }
 
-// leaveAttributes decides which permissions and extended attributes are left of a file. The latest changes are lost
-// first.
+// leaveAttributes decides which permissions and extended attributes of a file survive a power cut. The latest changes
+// are lost first.
 func (c *crash) leaveAttributes(i *inode, name string) (mode uint64, extended map[string][]byte) {
 	changes := i.changesAfter(c.journaled)
 	lost := 0

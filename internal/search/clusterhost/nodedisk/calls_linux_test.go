@@ -70,7 +70,7 @@ func TestNothingOutsideTheDiskChanges(t *testing.T) {
 	before := stamps(t, outside)
 	args := []string{"escape", outside}
 	want := "of the machine and the node\ndevice: EPERM\nroot: EPERM\nnull: ok\nprinted\n"
-	const withScopes = 6
+	const withScopes = 6 // the first version of Landlock that restricts signals
 	version, _, errno := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION)
 	if errno == 0 && version >= withScopes {
 		args, want = append(args, "landlock"), want+"other program fails: true\nsignal: EPERM\n"
@@ -88,7 +88,9 @@ func TestNothingOutsideTheDiskChanges(t *testing.T) {
 	require.Equal(t, before, stamps(t, outside))
 }
 
-func TestCalls(t *testing.T) {
+// The program testdata/calls stores a file in each of several ways, and then describes what is on its disk. The file
+// must survive a power cut unchanged, unless the name of the way begins with "unsynced".
+func TestFileSystemCallsOnTheSimulatedDisk(t *testing.T) {
 	binary := build(t, "calls")
 	for _, way := range []string{
 		"unnamed", "unnamed and mapped", "second link", "second link, mapped and closed", "through a link", "remapped",
@@ -119,6 +121,7 @@ func TestCalls(t *testing.T) {
 		require.NoError(t, n.SetFaults(nodedisk.Faults{Full: true}))
 		require.Equal(t, "overwrite: ok ok ok ok\ngrow: ENOSPC ENOSPC ENOSPC\n", n.run("full"))
 	})
+	// The program prints what it learns of its simulated machine.
 	t.Run("machine", func(t *testing.T) {
 		disk, err := nodedisk.NewStandard(t.TempDir(), "a", nodedisk.Options{})
 		require.NoError(t, err)

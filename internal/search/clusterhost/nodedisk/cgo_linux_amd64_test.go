@@ -24,9 +24,11 @@ func TestCCodeUsesTheSimulatedDisk(t *testing.T) {
 	out, err := exec.Command("cc", "-shared", "-o", library, "-xc", "/dev/null").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	for name, c := range map[string]struct {
-		steps, prints string // The power fails at the semicolon.
+		// The steps are arguments of the program testdata/cgo; the power fails at the semicolon. For each step, the
+		// program prints an errno or what it has read.
+		steps, prints string
 		faults        nodedisk.Faults
-		isUnrecorded  bool
+		isUnrecorded  bool // a file changes without the simulated disk recording it
 	}{
 		"an absolute path":      {steps: "sync /data/a;read /data/a", prints: "0 has:text"},
 		"links and dots":        {steps: "sync ../../link/a,resolve link/a;read /data/a", prints: "0 /data/a has:text"},

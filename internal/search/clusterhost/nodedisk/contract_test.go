@@ -25,7 +25,8 @@ import (
 
 const contractSector = 512
 
-// diskCall is a call of a program. Calls on a file that does not exist do nothing.
+// diskCall is a file operation of a program. "sync names" syncs the folder. Calls on a file that does not exist do
+// nothing.
 type diskCall struct {
 	verb     string // create, write, truncate, sync, fail sync, rename, remove or sync names
 	name, to string
@@ -172,6 +173,7 @@ type specFile struct{ versions []string }
 // specDisk is the specification: each state that the folder has had since its last sync, the latest last.
 type specDisk []map[string]*specFile
 
+// specify returns the state of the specification after the calls.
 func specify(calls []diskCall) specDisk {
 	folders := specDisk{{}}
 	for _, c := range calls {
@@ -242,8 +244,8 @@ func (f *specFile) allows(content string) bool {
 	return true
 }
 
-// allows reports whether a crash may leave these contents under some names. All names must refer to the files that they
-// referred to at one moment.
+// allows reports whether a crash may leave these contents under the given names. There must be a single state of the
+// folder that explains all of the names.
 func (d specDisk) allows(contents map[string]string, names ...string) bool {
 	return slices.ContainsFunc(d, func(folder map[string]*specFile) bool {
 		return !slices.ContainsFunc(names, func(name string) bool {
@@ -306,7 +308,8 @@ func TestDiskContractACrashTakesOnlyWhatWasNotSynced(t *testing.T) {
 	}
 }
 
-// Each model can show what stores are known to get wrong. In the results, a letter stands for a sector.
+// Each model can produce the data losses of well-known storage bugs. In the results, a letter stands for a sector: o is
+// old, n is new, and 0 is zeros.
 func TestDiskContractACrashShowsEachMissingSync(t *testing.T) {
 	write := func(name string, sector int, letters string) diskCall {
 		c := diskCall{verb: "write", name: name, at: sector * contractSector}

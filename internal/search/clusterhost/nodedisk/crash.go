@@ -41,8 +41,8 @@ type chances struct {
 	streams map[string]*choice.Stream
 }
 
-// choose returns the number of one of several alternatives, which are as likely as their weights say. Number 0 is that
-// nothing is lost.
+// choose returns the index of one of several alternatives, which are as likely as their weights say. Alternative 0
+// always means that nothing is lost.
 func (c *chances) choose(what string, weights ...uint32) int {
 	label := c.prefix + what
 	if c.streams[label] == nil {
@@ -83,8 +83,7 @@ const (
 	changeEnded // only its last sectors are kept
 )
 
-// crash returns the disk after a loss of power: a new tree of files, all of which is on the disk. The state stays as it
-// is.
+// crash returns the disk after a loss of power: a new tree of files, all of which is synced. It does not change s.
 func (s *state) crash(decide *chances, sector int64) (*inode, Lost) {
 	c := crash{
 		decide: decide, sector: sector, ordered: s.ordered, outcome: decide.choose("power", 1, 1, 6),
@@ -95,11 +94,12 @@ func (s *state) crash(decide *chances, sector int64) (*inode, Lost) {
 	return c.leave(s.root, "/"), c.lost
 }
 
+// crash is the work of deciding what one power cut loses.
 type crash struct {
 	decide    *chances
-	sector    int64
-	ordered   bool
-	outcome   int
+	sector    int64                        // the size of a sector, in bytes
+	ordered   bool                         // a file never grows without its data
+	outcome   int                          // losesNothing, losesAll or losesSome
 	folders   map[*inode]map[string]*inode // the entries of folders, where they differ from the stored entries
 	left      map[*inode]*inode            // the surviving inode for each inode before the crash
 	lost      Lost
@@ -107,7 +107,7 @@ type crash struct {
 	journaled uint64 // changes of attributes up to this operation are kept
 }
 
-// keepNames decides which changes of names reach the disk.
+// keepNames decides which changes of names (creations, renames and removals) reach the disk.
 func (c *crash) keepNames(s *state) {
 	kept := len(s.names)
 	switch {
@@ -234,6 +234,7 @@ func (c *change) sectors(sector int64) int64 {
 	return (c.end() - c.first*pageSize + sector - 1) / sector
 }
 
+// leaveChange applies what outcome leaves of a change to the disk, and records the loss.
 func (c *crash) leaveChange(disk *content, change change, outcome int, name string) {
 	from, until := change.first*pageSize, change.end()
 	cut := func() int64 {
@@ -265,7 +266,7 @@ func (c *crash) leaveChange(disk *content, change change, outcome int, name stri
 // maxLossesInRow is how many losses of one file are listed.
 const maxLossesInRow = 3
 
-// lossRow counts the latest losses, which are of one file.
+// lossRow counts the latest consecutive losses that belong to the same file.
 type lossRow struct {
 	file  string
 	count int

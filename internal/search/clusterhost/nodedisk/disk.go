@@ -50,8 +50,9 @@ type Status struct {
 	Slowed, Failed, Denied uint64 // operations that faults have affected
 }
 
-// Disk is the disk of a node. It outlives the node's processes. Its methods may be called at any time before Close,
-// unless they say otherwise.
+// Disk is the disk of a node. It outlives the node's processes. A process logs each change of a file as a "record" in
+// shared memory, from which the host learns what a power cut may lose. The methods may be called at any time before
+// Close, unless they say otherwise.
 type Disk struct {
 	// WorkingFolder is where programs start, as a path from the root. It must exist, and is empty for the root.
 	WorkingFolder string
@@ -287,6 +288,7 @@ func (d *Disk) openInode(r record, file *inode) (*os.File, error) {
 	return os.Open(filepath.Join(d.Folder, file.path()))
 }
 
+// compare finds changes of the real files that have bypassed the records. It calls outside with their names.
 func (d *Disk) compare(outside func(name string)) error {
 	return comparer{state: d.state, outside: outside}.compare(d.state.root, d.Folder)
 }
@@ -323,7 +325,8 @@ func (d *Disk) FailSync(sync, cut uint64) {
 	d.shared.FailSync, d.shared.CutLater = d.shared.Syncs+sync, cut
 }
 
-// SetDescribe sets whether each loss names the source lines that made the lost change. Recording them slows the run.
+// SetDescribe sets whether the description of each change that a power cut loses names the source lines that made the
+// change. Recording them slows the run.
 func (d *Disk) SetDescribe(describe bool) { d.shared.Describe = flag(describe) }
 
 func flag(is bool) uint64 {

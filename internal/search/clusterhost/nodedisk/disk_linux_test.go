@@ -22,8 +22,8 @@ func read(t *testing.T, d *nodedisk.Disk, name string) string {
 	return string(text)
 }
 
-// What a test puts there before a program starts is on the disk. What changes without a record while the program runs
-// is reported, and kept.
+// Files that a test writes before a program starts count as synced. Changes that bypass the simulated disk while the
+// program runs are reported in Lost.Outside, and survive a crash.
 func TestFilesThatOthersChangeAreKept(t *testing.T) {
 	d := newNode(t, "", 1, nodedisk.Options{}).Disk
 	require.NoError(t, os.WriteFile(filepath.Join(d.Folder, "before"), []byte("1"), 0o600))

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// identify returns the device that has a file, its inode there, and the mode that the system has for it.
+// identify returns the device, the inode number and the raw mode of a file, as stat(2) reports them.
 func identify(info fs.FileInfo) (device, number, mode uint64) {
 	s, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
@@ -17,7 +17,7 @@ func identify(info fs.FileInfo) (device, number, mode uint64) {
 	return s.Dev, s.Ino, uint64(s.Mode)
 }
 
-// makeSpecial makes what is neither a file, a folder nor a link: a socket or a named pipe.
+// makeSpecial creates a special file: a socket or a named pipe.
 func makeSpecial(path string, mode uint64) error {
 	if err := syscall.Mknod(path, uint32(mode), 0); err != nil {
 		return &os.PathError{Op: "mknod", Path: path, Err: err}
@@ -25,7 +25,7 @@ func makeSpecial(path string, mode uint64) error {
 	return nil
 }
 
-// setModified sets the time of a file, in ns since 1970. It does not follow a symbolic link.
+// setModified sets the modification and access times of a file, in ns since 1970. It does not follow a symbolic link.
 func setModified(path string, modified int64) error {
 	t := unix.NsecToTimespec(modified)
 	if err := unix.UtimesNanoAt(unix.AT_FDCWD, path, []unix.Timespec{t, t}, unix.AT_SYMLINK_NOFOLLOW); err != nil {

@@ -8,6 +8,8 @@ import (
 	"io/fs"
 )
 
+// identify and the rest of this file are stubs that let the package compile on other systems. The Linux versions
+// document them.
 func identify(fs.FileInfo) (device, number, mode uint64) { return 0, 0, 0 }
 
 func makeSpecial(string, uint64) error { return errors.ErrUnsupported }

@@ -75,7 +75,8 @@ func eachData(file *os.File, from, until int64, visit func(number int64, data []
 	return nil
 }
 
-// A comparer finds unrecorded changes, by comparing the real files with the state that the records describe.
+// A comparer finds changes that have bypassed the simulated disk. It compares the real files with the state, which
+// follows from the records of the programs' file operations.
 type comparer struct {
 	state *state
 	// outside is called with each file that has changed without a record.
@@ -83,7 +84,8 @@ type comparer struct {
 	skipped string // a path that is left out
 	only    string // if set, only this file and the folders above it are compared
 	owner   int    // the user who is to own each file; see Guest.Owner
-	// setsTimes sets each file's modification time from the records, after a program that has left real times.
+	// setsTimes sets each file's modification time from the records. That is needed after a program whose writes have
+	// given the files the real time.
 	setsTimes bool
 }
 
@@ -189,9 +191,9 @@ func (c comparer) compareEntry(folder *inode, name, path string) error {
 	return nil
 }
 
-// writer writes files to a folder of the machine.
+// writer writes simulated files to a real folder.
 type writer struct {
-	written map[*inode]string
+	written map[*inode]string // the first path of each written file; its other names become hard links
 	inodes  map[uint64]*inode // by their inode numbers in that folder
 	// In the targets of absolute symbolic links, the folder from is replaced by the folder to.
 	from, to string
@@ -205,7 +207,7 @@ func newWriter(linksFrom, linksTo string) writer {
 	return writer{written: map[*inode]string{}, inodes: map[uint64]*inode{}, from: linksFrom, to: linksTo}
 }
 
-// replace writes the file or folder i at a path where the machine has old. Either may be nil. A folder that both have
+// replace writes the file or folder i at a real path that now has old. Either may be nil. A folder that both have
 // stays, because removing and creating folders is most of the cost of a power cut.
 func (w writer) replace(old, i *inode, path string) error {
 	if w.patches && old != nil && i != nil && old.isPlainFile() && i.isPlainFile() {
@@ -284,7 +286,7 @@ func (w writer) write(i *inode, path string) error {
 	return w.finish(i, path)
 }
 
-// finish sets the attributes of a file or folder whose content is written, and notes its number.
+// finish sets the attributes of a file or folder whose content is written, and notes its real inode number.
 func (w writer) finish(i *inode, path string) error {
 	info, err := os.Lstat(path)
 	if err != nil {

@@ -19,8 +19,9 @@ type memory struct {
 	guest guestDisk
 }
 
-// keepFiles updates a guest's view after a writer has replaced the files of a state. The guest now sees the times that
-// the real files have. Files that were changed in place keep the inode numbers that the guest has seen.
+// keepFiles updates a guest's view of its files after w has replaced the real files of the state old. The guest now
+// sees the times that the real files have. Files that were changed in place keep the inode numbers that the guest has
+// seen.
 func (g *guestDisk) keepFiles(device uint64, old *state, w writer) {
 	for i := range g.files[:min(int(g.usedFiles), len(g.files))] {
 		file := &g.files[i]
@@ -58,20 +59,23 @@ func (g *guestDisk) forgetTime(path string) {
 type Guest struct {
 	// Owner is the real user and group of the program. It gets all files. 0 stands for the user of this process.
 	Owner int
-	// TestFolder is where the program finds what the disk lacks, before it looks at the machine. It may be empty.
+	// TestFolder is where the program finds the files that the disk lacks, before it looks in the real machine's file
+	// system. It may be empty.
 	TestFolder string
 	// Installed has folders of the machine that the program may read even if they are below /tmp or the like.
 	Installed []string
 	// InstantSyncs says that a sync takes no time, unless the disk is slow.
 	InstantSyncs bool
-	// OrderedData says that no file grows without its data, as on ext4 by default. It has no effect on a strict disk.
+	// OrderedData says that no file grows without its data, as on ext4 by default. It has no effect with
+	// Options.Strict.
 	OrderedData bool
-	// Unrecorded says that the program records no changes, so that a power cut takes nothing.
+	// Unrecorded says that the program records no changes, so that a power cut loses no data.
 	Unrecorded bool
 }
 
-// PrepareGuest is Prepare for a guest. It only adds three descriptors to the command: the memory, and the pipes for
-// requests and answers. It reads neither records nor files: most runs never need them.
+// PrepareGuest is Prepare for a guest. It only adds three descriptors to the command: the shared memory, and the pipes
+// for requests and replies. It reads neither the records of the program's file operations nor the files: most runs
+// never need them.
 func (d *Disk) PrepareGuest(command *exec.Cmd, g Guest) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
@@ -148,7 +152,7 @@ func (d *Disk) Move(folder string) error {
 	return nil
 }
 
-// Original is a file or folder as it was before a program could change it.
+// Original is a file or folder of a snapshot, as it was before a program could change it.
 type Original struct {
 	Info fs.FileInfo
 	// Source is a folder of the machine that has the files of this folder, and never changes.

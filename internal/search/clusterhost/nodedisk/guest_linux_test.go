@@ -18,10 +18,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodedisk"
 )
 
-// This is TestFilesAsInTheKernel for a program that is not written in Go.
+// A C program performs the same sequences of file operations on the real kernel and on a simulated disk, and must get
+// the same results. TestFilesAsInTheKernel does this for a Go program.
 func TestFilesOfGuestsAsInTheKernel(t *testing.T) { guestComparison(t, "sequences").run() }
 
-// The files that a guest finds in the folder of its test can be locked, changed and then removed like its own.
+// A guest can lock, change and remove the files that it finds in its test's folder, like files that it has created.
 func TestFilesFromTheTestFolderBehaveAsOnLinux(t *testing.T) {
 	c := guestComparison(t, "given")
 	makeFiles := exec.CommandContext(t.Context(), c.binary)
@@ -30,7 +31,7 @@ func TestFilesFromTheTestFolderBehaveAsOnLinux(t *testing.T) {
 	c.run()
 }
 
-// guestComparison compiles a C program of testdata.
+// guestComparison compiles a C program of testdata, and returns the comparison of its native and its simulated run.
 func guestComparison(t *testing.T, name string) comparison {
 	need.CC(t)
 	// The native run is root in a namespace of its own, so that it may call chroot.
@@ -44,7 +45,7 @@ func guestComparison(t *testing.T, name string) comparison {
 	if err := probe.Run(); err != nil {
 		t.Skipf("this machine cannot make a user namespace: %v", err)
 	}
-	folder, err := os.MkdirTemp("", "sequences") // The user of guests must reach it.
+	folder, err := os.MkdirTemp("", "sequences") // The unprivileged user that runs guests must be able to enter it.
 	require.NoError(t, err)
 	t.Cleanup(func() { os.RemoveAll(folder) })
 	require.NoError(t, os.Chmod(folder, 0o755))
@@ -54,6 +55,7 @@ func guestComparison(t *testing.T, name string) comparison {
 	return comparison{t, binary, "files", simulateGuest, encodeLines, native}
 }
 
+// encodeLines writes the input of the C program: a line "S" for each sequence, and a line "C" for each of its calls.
 func encodeLines(all []sequence) ([]byte, error) {
 	var b bytes.Buffer
 	for _, s := range all {

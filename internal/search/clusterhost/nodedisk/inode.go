@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// The type of a file in the mode that the system has for it.
+// The bits of st_mode that hold the type of a file.
 const (
 	typeMask   = 0o170000
 	typeFolder = 0o040000
@@ -19,7 +19,7 @@ const (
 // may at any time on a real system.
 const maxChanges = 1024
 
-// inode is a file or a folder, whatever its name.
+// inode is a file, a folder or a symbolic link on the simulated disk of a node.
 type inode struct {
 	mode     uint64 // type and permissions
 	modified int64  // ns since 1970
@@ -31,19 +31,19 @@ type inode struct {
 	names  map[string]*inode // the entries of a folder, as programs see them
 	stored map[string]*inode // the entries that have reached the disk
 
-	now     content // the content that programs see
-	disk    content // the content that remains if all unsynced changes are lost
-	changes []change
-	mapped  bool // whether programs also change the file through mmap
+	now     content  // the content that programs see
+	disk    content  // the content that remains if all unsynced changes are lost
+	changes []change // the unsynced changes of the content, the oldest first
+	mapped  bool     // whether programs also change the file through mmap
 
-	original uint64 // the real inode number of an Original whose content is unchanged, or 0
-	source   string // the real file that has the content; until load, now and disk have only the size
+	original uint64 // the real inode number of a pre-existing file (see Original) while its content is unchanged, or 0
+	source   string // the real file that has the content; until load reads it, now and disk have only the size
 
 	// touched is the number of the latest operation that changed the inode. allocated is the number of the latest
 	// operation that changed metadata which is needed to find the data, such as the size. See state.sync.
 	touched, allocated uint64
 
-	folder *inode // folder and name are one of the file's names, as programs see it; nil if there is none
+	folder *inode // with name, one of the file's directory entries, as programs see it; nil if there is none
 	name   string
 	linked bool // whether the file has had several hard links at a time
 }
@@ -111,7 +111,7 @@ func (i *inode) findName(file *inode) bool {
 	return false
 }
 
-// add notes a change of the content that programs see already.
+// add tracks an unsynced change that has already been applied to i.now.
 func (i *inode) add(c change) {
 	if len(i.changes) == maxChanges {
 		i.changes[0].applyAll(&i.disk)
@@ -145,7 +145,8 @@ func (i *inode) resize(r record) {
 	}
 }
 
-// replace notes that pages have other data, and the file another size. The numbers are sorted.
+// replace sets the size of the file and the given pages, as unsynced changes of the operation r. numbers are the keys
+// of pages, sorted.
 func (i *inode) replace(r record, size int64, numbers []int64, pages map[int64]*page) {
 	if size != i.now.size {
 		r.Length = uint64(size)
@@ -162,8 +163,8 @@ func (i *inode) replace(r record, size int64, numbers []int64, pages map[int64]*
 	}
 }
 
-// sync brings to the disk what the operations up to a number have written between two offsets. It reports whether they
-// have resized the file or allocated pages.
+// sync applies to i.disk what the operations up to the given operation number have written between the offsets from and
+// until. It reports whether they have resized the file or allocated pages.
 func (i *inode) sync(number uint64, from, until int64) (allocates bool) {
 	whole := from == 0 && until >= i.now.size
 	last := -1
@@ -193,7 +194,8 @@ func (i *inode) sync(number uint64, from, until int64) (allocates bool) {
 	return allocates
 }
 
-// forget makes changes up to an operation count as written, although they are not on the disk. It returns them.
+// forget drops and returns the unsynced changes up to the given operation number, as a failed fsync does: they count as
+// written, although they never reach the disk.
 func (i *inode) forget(number uint64) (forgotten []change) {
 	for len(i.changes) > 0 && i.changes[0].number <= number {
 		forgotten, i.changes = append(forgotten, i.changes[0]), i.changes[1:]

@@ -29,7 +29,8 @@ const (
 	maxDifferences      = 5 // the most differences that a test reports
 )
 
-// sequence and call are the input of the program in testdata/sequences, which documents their fields.
+// sequence and call are the input of the program in testdata/sequences, which documents their fields. The program has a
+// list of steps, which are kinds of file or socket operations, and call.Kind selects a step.
 type sequence struct {
 	Number   int
 	SyncsAll bool
@@ -49,7 +50,8 @@ var anyCalls = rapid.Custom(func(t *rapid.T) []call {
 	calls := make([]call, rapid.IntRange(30, 60).Draw(t, "calls"))
 	for i := range calls {
 		calls[i] = call{
-			Kind:    offset + 1009*anyNumber.Draw(t, "kind"), // a prime: neighbouring steps are alike
+			// A prime stride, because neighbouring steps in the list are alike.
+			Kind:    offset + 1009*anyNumber.Draw(t, "kind"),
 			Paths:   [2]string{anyPath.Draw(t, "path"), anyPath.Draw(t, "second path")},
 			Numbers: anyNumbers.Draw(t, "numbers"),
 		}
@@ -69,7 +71,7 @@ var (
 // comparison runs the program in testdata/sequences on the real kernel, and on a node.
 type comparison struct {
 	*testing.T
-	binary, kind string
+	binary, kind string // the path of the program, and its mode: "files" or "sockets"
 	simulate     func(c comparison, input []byte) string
 	marshal      func([]sequence) ([]byte, error)
 	native       syscall.SysProcAttr // attributes of the process that runs on the real kernel
@@ -122,7 +124,8 @@ func (c comparison) run() {
 }
 
 // confirm runs a sequence on the kernel again, because the kernel draws ports at random and may be late with a packet.
-// If its results still differ from the node's, the test fails with as few calls as it can find.
+// It reports whether the kernel's results now equal got, the node's results. If not, it fails the test with the
+// shortest differing sequence that it can find.
 func (c comparison) confirm(s sequence, got string) (same bool) {
 	_, want := c.natively(s)
 	for i := len(s.Calls) - 1; i >= 0 && want[0] != got; i-- {

@@ -18,7 +18,7 @@ const maxLinks = 40
 var errTooManyLinks = errors.New("too many levels of symbolic links")
 
 // resolve returns a name as the node's programs would resolve it: from the root of the disk on, and without symbolic
-// links or "..". So whatever links a program has made, the name leads to the disk's folder.
+// links or "..". So whatever links a program has made, the resolved name stays inside the disk's folder.
 func (d *Disk) resolve(name string) (string, error) {
 	resolved, pending := "/", name
 	for links := 0; pending != ""; {

@@ -16,9 +16,9 @@ import (
 // powerCut is a disk at the moment when its power failed.
 type powerCut struct {
 	state   *state
-	outside []string // see Lost.Outside
-	draws   int
-	seen    map[string]bool // the digests of what the draws have left
+	outside []string        // the files that have changed without a record; see Lost.Outside
+	draws   int             // how often it was drawn (chosen at random) which unsynced data is lost
+	seen    map[string]bool // the digests of the disk contents that those draws have produced
 }
 
 // ErrNoPowerCut is returned by CrashAgain before the first Crash.
@@ -46,15 +46,15 @@ func (d *Disk) CrashAgain(chooser choice.Chooser) (lost Lost, isNew bool, err er
 	if d.latest == nil {
 		return lost, false, ErrNoPowerCut
 	}
-	// Consume the pending records, so that they are not applied to the new state.
+	// Consume the pending records of file operations, so that they are not applied to the new state.
 	if _, err := d.catchUp(); err != nil {
 		return lost, false, err
 	}
 	return d.draw(chooser)
 }
 
-// draw decides what the latest power cut has left. Each draw has its own streams of choices, so that a failure can be
-// shrunk to the draw that matters.
+// draw decides which data has survived the latest power cut. Each draw has its own streams of choices, so that a
+// failure can be shrunk to the draw that matters.
 func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 	cut, label := d.latest, d.node+"/disk/"
 	cut.draws++
@@ -75,7 +75,7 @@ func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 	return lost, true, d.replace(left)
 }
 
-// digest adds the names and contents that the disk has of a file or folder to a hash.
+// digest adds the durable names and contents of a file or folder to a hash.
 func (i *inode) digest(to hash.Hash) {
 	fmt.Fprintf(to, "%o %q %q %d %d %d\n", i.mode, i.target, i.extended, i.disk.size, len(i.disk.pages), len(i.stored))
 	fmt.Fprintln(to, i.source)
@@ -89,7 +89,7 @@ func (i *inode) digest(to hash.Hash) {
 	}
 }
 
-// replace replaces all files of the disk. The state must have caught up with them.
+// replace replaces all real files of the disk with the tree below root. catchUp must have been called before.
 func (d *Disk) replace(root *inode) error {
 	w := newWriter("", "")
 	w.owner, w.patches, w.top = d.owner, d.hasGuest, filepath.Dir(d.Folder)
@@ -118,13 +118,14 @@ func (d *Disk) copyTo(folder string) (*inode, writer, error) {
 	if _, err := d.catchUp(); err != nil {
 		return nil, w, err
 	}
+	// With default choices, a crash loses nothing.
 	nothing := &chances{choice.NewReplayer(nil, nil), d.node, map[string]*choice.Stream{}}
 	whole, _ := d.state.crash(nothing, int64(d.options.Sector))
 	return whole, w, w.write(whole, folder)
 }
 
-// catchUp applies the pending records, and compares the real files with the result. It returns the files that have
-// changed without a record.
+// catchUp applies the pending records of the node's file operations to d.state, and compares the real files with the
+// result. It returns the files that have changed without a record.
 func (d *Disk) catchUp() (outside []string, err error) {
 	err = errors.Join(d.failed, d.read(), d.compare(func(name string) {
 		outside = append(outside, strings.TrimPrefix(name, d.Folder))

@@ -68,7 +68,7 @@ func (n node) run(args ...string) string {
 	return string(result.Output)
 }
 
-// count returns the number in the last match of a pattern, or -1.
+// count returns the number that follows the last match of a pattern, or -1.
 func count(output, pattern string) int {
 	found := regexp.MustCompile(pattern+` (\d+)`).FindAllStringSubmatch(output, -1)
 	if len(found) == 0 {
@@ -87,11 +87,11 @@ func TestPowerCutsExposeStoresThatSkipAStep(t *testing.T) {
 	const seeds = 25 // power cuts for each kind of store
 	binary := build(t, "stores")
 	for _, c := range []struct {
-		kind    string
+		kind    string // the kind of store; see testdata/stores
 		options nodedisk.Options
 		faults  nodedisk.Faults
 		sync    uint64 // the number of the sync that fails
-		fails   bool
+		fails   bool   // some power cut must lose data
 	}{
 		{kind: "rename"},
 		{kind: "rename", options: nodedisk.Options{Strict: true, Sector: 512}},
@@ -153,7 +153,7 @@ func TestProgramsNoticeFaults(t *testing.T) {
 	}
 }
 
-// A loss names the lines of the program.
+// The stacks of a power cut, and of the data that it loses, point to the lines of the program.
 func TestLossesNameTheProgram(t *testing.T) {
 	n := newNode(t, build(t, "stores"), 1, nodedisk.Options{})
 	n.SetDescribe(true)
@@ -176,7 +176,8 @@ type everythingLost struct{}
 
 func (everythingLost) Choose(c choice.Choice) int { return min(1, c.Alternatives-1) }
 
-// A program sees the same disk in each run, and the records know everything that it does there.
+// A program sees the same disk in each run. The host's records of the disk have every change, so a copy made from them
+// equals the disk.
 func TestProgramsSeeTheirOwnDisk(t *testing.T) {
 	binary := build(t, "sees")
 	n := newNode(t, binary, 1, nodedisk.Options{})

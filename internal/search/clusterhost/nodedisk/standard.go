@@ -20,6 +20,7 @@ var standardFolders = []string{
 	"/var/cache", "/var/lib", "/var/log", "/var/tmp",
 }
 
+// standardLink is the only symbolic link on a new disk, and standardTarget is where it points.
 const standardLink, standardTarget = "/var/run", "../run"
 
 // spares are reusable disk roots that have only the standard folders. Creating and removing these folders is the host's
@@ -109,6 +110,7 @@ func renew(root, name string) bool {
 	return takeOver(file, info) == nil && setModified(file, shm.Epoch) == nil
 }
 
+// renewEntries calls renew for each entry of a folder, and reports whether all entries are as on a new disk.
 func renewEntries(root, folder string) bool {
 	entries, err := os.ReadDir(root + folder)
 	wanted := standardNames()[folder]

@@ -41,8 +41,8 @@ func TestADiskAfterRecycleIsLikeANewOne(t *testing.T) {
 	}
 	want := statusOfAll(t, root)
 	for name, c := range map[string]struct {
-		change func(root string) error
-		reused bool
+		change func(root string) error // what a program does to the disk
+		reused bool                    // whether Recycle keeps the root as a spare for the next disk
 	}{
 		"nothing":    {func(string) error { return nil }, true},
 		"time":       {func(root string) error { return os.Chtimes(root+"/var/lib", time.Now(), time.Now()) }, true},

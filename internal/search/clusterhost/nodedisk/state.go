@@ -7,13 +7,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// maxNameChanges is how many unsynced changes of names are tracked, like maxChanges for a file.
+// maxNameChanges is how many unsynced changes of names (directory entries) are tracked. Beyond it, the oldest change
+// reaches the disk.
 const maxNameChanges = 4096
 
 // state is what programs have done to the disk of a node: what they see, and what of it has reached the disk.
 type state struct {
-	strict    bool // see Options.Strict
-	ordered   bool // see Guest.OrderedData
+	strict    bool // a sync keeps only what POSIX promises, not what ext4 does; see Options.Strict
+	ordered   bool // no file grows without its data; see Guest.OrderedData
 	root      *inode
 	inodes    map[uint64]*inode // by real inode number
 	names     []nameChange      // the changes of names that are not on the disk, the oldest first
@@ -107,7 +108,7 @@ func (s *state) open(r record, folder *inode) {
 }
 
 func (s *state) rename(r record, from, to *inode) {
-	const exchange = 2
+	const exchange = 2 // RENAME_EXCHANGE
 	if from == nil || to == nil || from.names[r.name] == nil {
 		return
 	}
@@ -122,7 +123,7 @@ func (s *state) rename(r record, from, to *inode) {
 	s.change(r, what, entry{from, r.name, replaced}, entry{to, r.second, moved})
 }
 
-// change changes names as programs see them.
+// change applies new directory entries to the view that programs have, and queues them as not yet on the disk.
 func (s *state) change(r record, what string, entries ...entry) {
 	var unnamed []*inode
 	for _, e := range entries {
@@ -165,7 +166,7 @@ func (c nameChange) store() {
 	}
 }
 
-// keepNames brings all changes of names and attributes up to an operation to the disk.
+// keepNames makes all changes of names and attributes durable, up to the operation with the given number.
 func (s *state) keepNames(number uint64) {
 	s.journaled = max(s.journaled, number)
 	at := 0
@@ -175,8 +176,9 @@ func (s *state) keepNames(number uint64) {
 	s.names = slices.Delete(s.names, 0, at)
 }
 
-// keepNamesIn brings the changes of a folder's names up to an operation to the disk. A rename may also change a name in
-// another folder. Earlier changes of that name must reach the disk first, or they would undo the rename later.
+// keepNamesIn makes the changes of a folder's names durable, up to the operation with the given number. A rename may
+// also change a name in another folder. Earlier changes of that name must reach the disk first, or they would undo the
+// rename later.
 func (s *state) keepNamesIn(folder *inode, number uint64) {
 	needed := map[entry]bool{} // the keys have only a folder and a name
 	kept := make([]bool, len(s.names))

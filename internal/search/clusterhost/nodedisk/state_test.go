@@ -17,8 +17,8 @@ import (
 // program simulates a program's system calls on a disk, by producing their records.
 type program struct {
 	state     *state
-	operation uint64
-	inodes    uint64
+	operation uint64 // the number of the latest operation
+	inodes    uint64 // the highest inode number so far
 }
 
 func newProgram(strict bool) *program {
@@ -127,11 +127,13 @@ func files(root *inode, contentOf func(*inode) content, names func(*inode) map[s
 	return found
 }
 
+// sees returns the files as the running program sees them, including changes that are not synced.
 func (p *program) sees() map[string]string {
 	names := func(i *inode) map[string]*inode { return i.names }
 	return files(p.state.root, func(i *inode) content { return i.now }, names)
 }
 
+// crash returns the files that a power cut would leave. chooser decides which changes are lost.
 func (p *program) crash(chooser choice.Chooser) map[string]string {
 	left, _ := p.state.crash(&chances{chooser, "a", map[string]*choice.Stream{}}, pageSize)
 	return files(left, func(i *inode) content { return i.disk }, func(i *inode) map[string]*inode { return i.stored })
@@ -148,9 +150,11 @@ func describe(found map[string]string) string {
 
 // missingSync is a test case: a program that may lack a sync, and the states that a power cut may leave.
 type missingSync struct {
-	name         string
-	use          func(p *program)
-	ext4, strict []string // the possible states; a nil strict means the same as ext4
+	name string
+	use  func(p *program)
+	// The possible states, as describe formats them: with the guarantees of ext4, and in strict mode (see
+	// Options.Strict). A nil strict means the same as ext4.
+	ext4, strict []string
 }
 
 func missingSyncsOfContent() []missingSync {
@@ -332,7 +336,7 @@ type nothingLost struct{}
 
 func (nothingLost) Choose(choice.Choice) int { return 0 }
 
-// Whatever a program does, the defaults lose nothing, and nothing can be lost of what was synced.
+// Whatever a program does, a power cut with the default choices loses nothing, and no power cut loses what was synced.
 func TestSyncedDisksSurvive(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		strict := rapid.Bool().Draw(t, "strict")
@@ -367,6 +371,7 @@ func TestSyncedDisksSurvive(t *testing.T) {
 	})
 }
 
+// allLost is a chooser with which a power cut loses every change that is not synced.
 type allLost struct{}
 
 func (allLost) Choose(choice.Choice) int { return losesAll }

@@ -17,8 +17,8 @@ func (d *Disk) WriteFile(name string, data []byte, now time.Time) error {
 	if err := d.read(); err != nil {
 		return err
 	}
-	// If no process can have run since the previous call, only this file needs to be compared. That keeps the cost of
-	// writing many files linear.
+	// If no process can have run since the previous call, this file is the only change, and the other real files need
+	// not be compared with the simulated state. That keeps the cost of writing many files linear.
 	onlyChange := !d.written.IsZero() && (d.pipes == nil || now.Equal(d.written))
 	d.written = now
 	return d.writeFile(name, data, now, onlyChange)
@@ -56,8 +56,9 @@ func (d *Disk) RemoveIfEmpty(name string) error {
 	return d.compare(func(string) {})
 }
 
-// copyBorrowed copies a file of the real machine to the disk, for a program that is about to write to it. A guest makes
-// the copy by itself and sends a record without a name, so the disk is scanned for the new file.
+// copyBorrowed copies a file of the real machine to the simulated disk, for a program that has only read ("borrowed")
+// the file so far and is about to write to it. A guest makes the copy by itself and sends a record without a name, so
+// the disk is scanned for the new file.
 func (d *Disk) copyBorrowed(r record) error {
 	if r.name == "" {
 		return d.compare(func(string) {})
@@ -69,6 +70,8 @@ func (d *Disk) copyBorrowed(r record) error {
 	return d.writeFile(r.name, data, time.Unix(0, int64(r.Time)), false)
 }
 
+// writeFile writes the real file, and then updates the simulated state by comparing it with the real files. With
+// onlyChange, it compares only this file and the folders above it.
 func (d *Disk) writeFile(name string, data []byte, now time.Time, onlyChange bool) error {
 	name, err := d.resolve(name)
 	if err != nil {

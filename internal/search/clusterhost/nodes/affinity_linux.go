@@ -14,8 +14,8 @@ import (
 // a process on another CPU takes longer than most turns. The affinity only saves time, so errors are ignored.
 type affinity struct {
 	cpu          int
-	one, allowed unix.CPUSet
-	pinned       bool // whether the host's goroutine is pinned to cpu
+	one, allowed unix.CPUSet // the set with only cpu, and the host's original set
+	pinned       bool        // whether the host's goroutine is pinned to cpu
 }
 
 // cpuRuns counts the runs of this process on each CPU.

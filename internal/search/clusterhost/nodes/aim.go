@@ -22,13 +22,14 @@ type Trigger struct {
 
 	Node  string
 	Kinds []string // Kinds are the requested kinds of faults that can be aimed.
-	// Left is how long faults were still injected after the trigger's first event. An aimed fault restarts that count.
+	// Left is the time from the trigger's first event to the last event of any trigger. After an aimed fault, it counts
+	// from the trigger's next event.
 	Left time.Duration
-	// Operations is, for a program's first start, the number of its disk operations in the time Left; otherwise 0.
+	// Operations is set only for the trigger of a program's first start: the number of its disk operations within Left.
 	Operations int
 	OfWorkload bool // OfWorkload says that a built-in workload of sim/cluster has asked for the faults.
-	// Places is nil unless the trigger stands for all places in the source where a run may hold a goroutine. A run has
-	// such a trigger if its test has asked for holds.
+	// Places is nil except in one special trigger, which stands for all lines of the source where a run may hold a
+	// goroutine. A run has that trigger if its test has asked for holds.
 	Places map[Place]PlaceUse
 }
 
@@ -47,13 +48,13 @@ const (
 type Aim struct {
 	Trigger string `json:"trigger"` // Trigger is the name of the trigger.
 	N       uint64 `json:"n"`       // N is how many events of the trigger pass before the fault.
-	Seed    uint64 `json:"seed"`    // Seed draws what Form leaves open.
+	Seed    uint64 `json:"seed"`    // Seed draws the properties of the fault that Form does not set.
 	Form    *Form  `json:"form,omitempty"`
 }
 
 const (
-	aimQuestion = "fault"
-	maxTriggers = 1024 // Further kinds of events in a run get no aimed faults.
+	aimQuestion = "fault" // the last element of the label of the choice whether a fault follows an event
+	maxTriggers = 1024    // Further kinds of events in a run get no aimed faults.
 	// handlingTime is how long a node may work on a message before the fault that is aimed at the message begins.
 	handlingTime = 100 * time.Microsecond
 )
@@ -111,7 +112,8 @@ type trigger struct {
 	first  int64 // first is the moment from which Left counts.
 }
 
-// writes is what a node had done at the end of its latest window.
+// writes is what a node had done to its disk at the end of its latest window. A window is an interval of virtual time
+// in which a node runs without hearing from other nodes.
 type writes struct {
 	operations, syncs uint64
 	received          messageKind // received is the kind of the latest message for the node.
@@ -242,7 +244,8 @@ func (in *injector) aimedEpisode(t *trigger, kinds []string) *episode {
 	}
 	e := &episode{
 		kind: kinds[draw("kind", len(kinds))], lasts: shortest << draw("length", lengths),
-		side: draw("side", sides/2), strength: draw("strength", strengths), // other sides select the busiest node
+		// The upper half of the values of side would select the busiest node.
+		side: draw("side", sides/2), strength: draw("strength", strengths),
 	}
 	e.drawVariant(draw)
 	if e.shape == shapeBusiest {
@@ -255,7 +258,7 @@ func (in *injector) aimedEpisode(t *trigger, kinds []string) *episode {
 func (in *injector) aimAt(e *episode, n *node) bool {
 	e.where = slices.Index(in.targets(), n)
 	if e.where >= 0 && e.kind == sim.FaultPartition.String() {
-		e.where = 1<<(e.where%15) - 1 // the side that has only this node; see shapeOf
+		e.where = 1<<(e.where%15) - 1 // the side of the partition that has only this node; see shapeOf
 	}
 	return e.where >= 0
 }

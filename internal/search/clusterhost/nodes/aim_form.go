@@ -16,7 +16,8 @@ type Form struct {
 	Operation uint8 `json:"operation,omitempty"` // the disk operation at which the power fails; 0: at once
 }
 
-// answer returns the answer to a question of aimedEpisode. ok is false if the form leaves the answer to a seed.
+// answer returns the form's value for a choice that aimedEpisode makes, such as "length". ok is false if the form
+// leaves that choice to the seed.
 func (f Form) answer(question string) (answer uint8, ok bool) {
 	answers := map[string]uint8{"kind": f.Kind, "length": f.Length, "shape": f.Shape, "operation": f.Operation}
 	answer, ok = answers[question]
@@ -35,10 +36,11 @@ var shapeWeights = [shapes]float64{
 	shapeSplit: 1, shapeCutOff: 0.7, shapeOneWay: 0.5, shapeBridge: 0.25, shapeFlapping: 0.2, shapeLossy: 0.2,
 }
 
-// rollingWeight prefers the restart of one node to a rolling restart, which begins in the same way.
+// rollingWeight makes a rolling restart less promising than the restart of one node, because both begin in the same
+// way.
 const rollingWeight = 0.5
 
-// operationWeights prefer the first operations after an event.
+// operationWeights prefer a power cut at the first disk operations after an event.
 var operationWeights = [...]float64{1, 0.7, 0.7, 0.6, 0.5, 0.5, 0.4, 0.4, 0.3, 0.3, 0.2, 0.2}
 
 // KindWeight says how promising it is, up to 1, to aim the fault t.Kinds[kind]. Faults that interrupt a node weigh
@@ -95,6 +97,8 @@ func (t Trigger) Forms(kind int) []WeightedForm {
 	return forms
 }
 
+// lengthWeight returns the weight of a fault's length. left is the remaining time with faults, and ends says that the
+// fault ends the node's process.
 func lengthWeight(lasts, left time.Duration, ends bool) float64 {
 	long := lasts >= left/2 && lasts < left || lasts == shortest<<(lengths-1)
 	switch {

@@ -29,7 +29,9 @@ func TestKindsOfMessagesLeaveOutIdsAndValues(t *testing.T) {
 	}
 }
 
-func TestARandomSeedNeverPutsAFaultAtAnEventButAnAimDoes(t *testing.T) {
+// An Aim places a fault at one event of a trigger, which is a kind of event such as a certain write. Each event asks
+// the chooser whether a fault follows it.
+func TestOnlyAnAimInjectsAFaultAtAnEvent(t *testing.T) {
 	question := func(trigger string, n uint64) choice.Choice {
 		stream := choice.NewStream(choice.Fault, aimLabel(trigger)+aimQuestion)
 		return choice.Choice{Kind: choice.Fault, Stream: stream, N: n, Alternatives: 2, Weights: neverDrawn}
@@ -48,6 +50,8 @@ func TestARandomSeedNeverPutsAFaultAtAnEventButAnAimDoes(t *testing.T) {
 	}
 }
 
+// Trigger.Left is the time in which faults may still be injected. A Form is a variant of a fault, and lasts for 100 ms
+// << Length.
 func TestLengthsOfAimedFaultsFitTheRemainingTime(t *testing.T) {
 	trigger := Trigger{Kinds: []string{"crash", "partition"}, Left: 3 * time.Second}
 	best := func(kind int) Form {

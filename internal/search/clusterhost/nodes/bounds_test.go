@@ -13,8 +13,9 @@ func rangeOf[T cmp.Ordered](values ...T) string {
 	return fmt.Sprint(slices.Min(values), " to ", slices.Max(values))
 }
 
-// Users choose their timeouts by these bounds, which package sim/cluster documents. A wider bound fails correct
-// programs, and a narrower bound hides bugs. Do not edit this table: give a fault with other bounds a new name.
+// Users choose their timeouts by the bounds of the injected faults, which package sim/cluster documents. A wider bound
+// fails correct programs, and a narrower bound hides bugs. Do not edit this table: give a fault with other bounds a new
+// name.
 func TestFaultsKeepTheirReleasedBounds(t *testing.T) {
 	for _, bound := range []struct{ name, released, now string }{
 		{"the length of a fault", "100ms to 12.8s", rangeOf(shortest, shortest<<(lengths-1))},
@@ -26,6 +27,7 @@ func TestFaultsKeepTheirReleasedBounds(t *testing.T) {
 		{"Partitions, of 1000 packets", "20 to 600", rangeOf(lossyLinks[:]...)},
 		{"StalledReplies and PausedReaders", "20ms to 12s", rangeOf(replyDelays[:]...)},
 		{"the grace period of Restarts", "30s", gracePeriod.String()},
+		// Each fault of a reply is also enabled by the kind of fault that follows its colon.
 		{"included kinds", "map[lost reply:cut paused reader:pause stalled reply:slow link]", fmt.Sprint(impliedBy)},
 	} {
 		require.Equal(t, bound.released, bound.now, bound.name)

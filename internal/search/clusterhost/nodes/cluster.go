@@ -19,30 +19,32 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// cluster runs the processes of the nodes. It hands what they send to the faults and the network.
+// cluster runs the processes of the nodes, and passes the frames that they send through the injected faults to the
+// simulated network. Each node has its own simulated machine, which stays up when the node's process ends, unless it
+// loses power.
 type cluster struct {
 	ctx      context.Context
 	run      *Run
 	clock    *eventqueue.Queue
 	net      *network.Network
-	roster   *roster
-	choices  *choices
-	outcome  *outcome
-	record   *record
-	injector *injector
-	replies  *replyFaults
-	triggers *triggers
-	starts   *firstStarts
-	delays   *delays
+	roster   *roster      // the nodes, and the phase of the test
+	choices  *choices     // the streams of choices about faults
+	outcome  *outcome     // collects the result of the run
+	record   *record      // the events for the trace; nil unless the run is to be described
+	injector *injector    // injects faults of whole nodes, disks and links
+	replies  *replyFaults // injects faults that hit single replies
+	triggers *triggers    // begins faults that are aimed at certain messages or writes
+	starts   *firstStarts // aims faults at the first start of a program
+	delays   *delays      // draws the delays of guests' replies, commits and threads
 	guests   *guests
 	toHost   func(*node, frame) // receives what is sent to hostAddress
 
 	folder    string            // has the files of the nodes
 	disks     nodedisk.Options  // for the nodes that are added later
 	lives     map[string]uint64 // number of processes that the nodes of each name have had
-	reference bool              // whether the cluster only serves a comparison: it was begun while roster.muted was set
-	watchdog  watchdog
-	affinity  *affinity
+	reference bool              // whether the cluster runs only for comparison; its nodes' output is not recorded
+	watchdog  watchdog          // ends a node that blocks in real time
+	affinity  *affinity         // keeps the host and the nodes on one CPU
 }
 
 // addNamed adds a node without a program.
@@ -147,7 +149,7 @@ func (c *cluster) runWindow(running ...*node) {
 	}
 }
 
-// grant lets the node run its window.
+// grant hands a node the frames that have arrived for it, and lets it run its window.
 func (c *cluster) grant(n *node) {
 	memory, pending, until := n.process.memory, n.Pending, n.until
 	n.woke = max(min(n.due(), until), n.resumed)
@@ -224,7 +226,7 @@ func (c *cluster) route(n *node) {
 			c.net.NoteSocket(n.Endpoint, f)
 		case to == hostAddress:
 			c.clock.At(f.At+int64(c.net.MinLatency), func() { c.toHost(n, f) })
-		// A connection retransmits without success.
+		// Nothing responds at the address, so the frame is dropped, and the sender retransmits without success.
 		case c.net.Realistic && c.roster.isDead(to) && c.net.Conn(f.Conn) == nil:
 		case receiver != nil && f.Kind == shm.FrameCallers:
 			c.guests.noteCallers(f)
@@ -346,8 +348,8 @@ func (c *cluster) cutPower(n *node) {
 }
 
 // finish stops the nodes and the faults when the test has ended. The test's process continues while it has goroutines,
-// but the nodes no longer matter. They are paused, because those goroutines would notice a kill. Installed servers keep
-// running: a database driver that cancels a query as the test ends waits for their reply.
+// but the nodes do not matter any more. They are paused, because those goroutines would notice a kill. Installed
+// servers keep running: a database driver that cancels a query as the test ends waits for their reply.
 func (c *cluster) finish() {
 	c.replies.endAll()
 	c.injector.stop()

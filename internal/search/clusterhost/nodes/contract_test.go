@@ -24,8 +24,8 @@ import (
 // shrinking and replaying rely on. No process runs here, so the contract leaves out crashes, which end a process.
 
 const (
-	faultsLast = 20 * time.Second
-	lookEvery  = 500 * time.Millisecond
+	faultsLast = 20 * time.Second       // for how long faults are injected
+	lookEvery  = 500 * time.Millisecond // the interval between two snapshots of the faults
 )
 
 // plannedFault is a fault that has begun.
@@ -40,7 +40,7 @@ type look struct {
 	skews          []time.Duration // the offsets of the wall clocks that are wrong
 }
 
-// plan is what a planner has done.
+// plan is what a planner has done: the faults that it has begun, and snapshots of their effects.
 type plan struct {
 	faults []plannedFault
 	during []look
@@ -60,6 +60,7 @@ func forEachPlanner(t *testing.T, test func(t *testing.T, run planner)) {
 	})
 }
 
+// sharedKinds returns the kinds of faults that both planners have, except crashes.
 func sharedKinds() []sim.FaultKind {
 	return []sim.FaultKind{
 		sim.FaultPartition, sim.FaultPause, sim.FaultWallSkew, sim.FaultFullDisk,

@@ -18,7 +18,8 @@ import (
 
 var hostAddress = shm.AddressOf(shm.HostName)
 
-// controller serves the host's own address, at which a test asks for actions on its cluster, and finds Docker.
+// controller serves the host's own address. There a test asks for actions on its cluster, and reaches the simulated
+// Docker API.
 type controller struct {
 	c        *cluster
 	requests map[uint64][]byte // the partly received requests, by connection
@@ -128,6 +129,7 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 	case control.EndShortWorkload:
 		h.c.run.noteShort(true)
 	case control.IsBaseline:
+		// Absent means "no": the run is not a baseline, because it has a seed or a fault.
 		return control.Reply{Absent: h.c.run.Test.Seed != 0 || h.c.injector.injected}, nil
 	case control.HasDiskErrors:
 		reply.Absent = !slices.ContainsFunc(h.c.roster.nodes, func(n *node) bool { return n.failedOperations() > 0 })
@@ -216,6 +218,8 @@ func (h *controller) actOn(n *node, r control.Request) (reply control.Reply, err
 	case control.FindSQLite:
 		reply.Streams, err = h.c.findSQLite(n)
 	case control.Signal:
+		// A signal makes the exit of the process expected (ending). The exit is only "excused" if it is expected
+		// because of a signal that does not ask the process to stop, such as SIGHUP.
 		if n.policy == nil && runs || asksToStop(syscall.Signal(r.Signal)) {
 			n.excused = (n.excused || !n.ending) && !asksToStop(syscall.Signal(r.Signal))
 			n.ending = true

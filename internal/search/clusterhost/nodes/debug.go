@@ -11,7 +11,8 @@ import (
 // the process ends, the run waits until attach has returned.
 type Debugger func(node string) (attach func(pid int))
 
-// prepare changes the run of a process that is to be debugged. The watchdog does not learn of that process.
+// prepare changes the run of a process that is to be debugged. It replaces run.Started, so the watchdog, which ends
+// processes that hang, does not learn of that process.
 func (d Debugger) prepare(node string, m memory, run *overlay.Run) {
 	if d == nil {
 		return

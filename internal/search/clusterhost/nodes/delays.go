@@ -16,12 +16,12 @@ import (
 type delays struct {
 	run         *Run
 	roster      *roster
-	choices     *choices
-	outcome     *outcome
-	repliesLeft int           // number of replies that may still be delayed
+	choices     *choices      // the nodes of the cluster
+	outcome     *outcome      // the source of the run's choices
+	repliesLeft int           // records the delays as faults of the run
 	sum         time.Duration // total of the delays since slow replies have begun
-	concurrent  bool          // slow replies have begun, and not ended
-	conflict    bool          // see control.EndSlowReplies
+	concurrent  bool          // slow replies are enabled: the test is sending concurrent requests
+	conflict    bool          // a database has reported a deadlock, a serialization failure or a violated constraint
 }
 
 // draw returns 0 or one of the given lengths. weights[0] is the weight of 0.
@@ -39,7 +39,8 @@ func IsTiming(kind string) bool { return kind == slowReply || kind == slowCommit
 // Slow replies: two requests to a service race if one request stops between two of its statements while the other
 // request continues. Delays of goroutines seldom do that: they are short, and most fall into the service's start.
 
-// slowReply is the kind of these faults. SerialEquivalence asks for them while its requests are under way.
+// slowReply is the kind of these faults. SerialEquivalence of package cluster enables them while its requests are under
+// way.
 const slowReply = "slow reply"
 
 // slowReplyDelays let the other request open a connection, finish a few statements, finish many, or outlast a lease.
@@ -85,8 +86,8 @@ func (dl *delays) drawReplyDelay(r reply) time.Duration {
 }
 
 // Slow commits: computing takes no virtual time, so a statement outside of a transaction block would be atomic. On a
-// real server, other statements run between its snapshot and the end of its commit. Within a block, the latency of the
-// network leaves that gap already.
+// real server, other statements run between its snapshot and the end of its commit. Within a block, COMMIT is a
+// separate request, so the latency of the network already leaves that gap.
 
 // slowCommit is the kind of these faults. A test does not have to ask for them.
 const slowCommit = "slow commit"
@@ -98,7 +99,7 @@ var commitDelays = [...]time.Duration{2 * time.Millisecond, 20 * time.Millisecon
 // commitState is what slow commits need to know of a connection.
 type commitState struct {
 	*dbwire.Database
-	inBlock bool
+	inBlock bool // the connection is within a transaction block
 	// The latest two requests. A statement's text is in the latest, or in the previous request if that prepared it.
 	latest, previous []byte
 }
@@ -122,8 +123,9 @@ func (dl *delays) mayDelayCommit(s *commitState) bool {
 func (dl *delays) drawCommitDelay(server, client *node, s *commitState, at int64) time.Duration {
 	stream := dl.choices.stream(choice.Fault, fmt.Sprintf("commit/%s>%s %02x", client.Name, server.Name, s.shape()))
 	weights := []uint32{4 * uint32(min(1+stream.Draws(), 1<<20)), 1, 3}
-	// A check mutes the cluster (control.Mute) while it repeats requests many times, so do not lower the probability
-	// for later commits.
+	// While a check repeats requests many times, it mutes the cluster: reports leave out the traffic of guests
+	// (control.Mute). Each repetition needs the same chance of a slow commit, so do not lower the probability for later
+	// commits.
 	if dl.roster.muted {
 		weights[0] = 4
 	}
@@ -146,12 +148,13 @@ func (dl *delays) drawCommitDelay(server, client *node, s *commitState, at int64
 // network.
 var threadDelayTimes = [...]time.Duration{100 * time.Microsecond, 2 * time.Millisecond, 20 * time.Millisecond}
 
-// drawThreadDelay delays a quarter of the first calls of a class, and later calls less and less often.
+// drawThreadDelay draws the delay of a thread before a system call; class names the kind of that call. A quarter of the
+// node's first calls are delayed, and later calls less and less often.
 func (dl *delays) drawThreadDelay(n *node, class fmt.Stringer, task int32, at int64) time.Duration {
 	if dl.roster.finished || dl.roster.muted {
 		return 0
 	}
-	const frequent = 16
+	const frequent = 16 // the number of calls after which delays become rarer by one step
 	stream := dl.choices.stream(choice.Fault, "delay/"+n.Name)
 	delay := dl.draw(stream, []uint32{12 * uint32(1+stream.Draws()/frequent), 1, 2, 1}, threadDelayTimes[:])
 	if delay > 0 {

@@ -15,6 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+// The tests in internal/dev/e2e/deployed run windtunnel's own load-testing cluster on simulated machines. deployedSeed
+// and deployedDelays are the seed and the strategy for delays with which this file runs them.
 const deployedSeed = 1
 
 var deployedDelays = overlay.Strategy{Every: 1000, Ranked: 16}

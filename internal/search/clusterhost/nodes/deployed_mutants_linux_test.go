@@ -13,9 +13,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 
-// These mutants are not run by the project's mutant runner, which changes only a test, and not the programs that the
-// test builds. Each mutant runs under a plan, a scripted scenario with an expected result. It must be caught by a
-// general rule of the oracle that checks every run, and not by that expected result.
+// These are mutants for the cluster tests in internal/dev/e2e/deployed. The project's mutant runner cannot run them,
+// because it changes only a test binary, and not the programs that the test builds. Each mutant runs under a plan, a
+// scripted scenario with an expected result. It must be caught by a general rule that checks every run (which prints
+// "broken: "), and not by that expected result.
 func TestPlansCatchTheirMutants(t *testing.T) {
 	paths, err := filepath.Glob(filepath.Join(deployed, "testdata", "mutants", "*.txtar"))
 	require.NoError(t, err)

@@ -14,8 +14,9 @@ import (
 )
 
 const (
+	// observedTest is a test in internal/dev/e2e/deployed, whose nodes run the windtunnel binary.
 	observedTest = "TestNodesAreObservedUnderFaults"
-	raceSeeds    = 3 // for each change
+	raceSeeds    = 3 // the number of seeds below the test level "full"
 )
 
 func TestOurOwnBinaryHasNoDataRace(t *testing.T) {

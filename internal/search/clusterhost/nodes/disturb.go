@@ -41,12 +41,12 @@ type injector struct {
 	disturbed  *disturbance          // nil while no faults are asked for
 	injected   bool                  // whether a disturbance has begun a fault
 	calming    []func(control.Reply) // the calls of Calm that wait for a graceful restart
-	supervisor supervisor
-	limit      faultLimit
-	operator   operator
-	pace       pace
-	holder     holder
-	livelock   livelock
+	supervisor supervisor            // restarts programs that exit because faults have disturbed their first start
+	limit      faultLimit            // bounds the number of servers that have faults at a time
+	operator   operator              // performs the test's administrative actions, such as taking a snapshot
+	pace       pace                  // spreads the faults over a workload whose length is known
+	holder     holder                // has the holds: goroutines that stand still while a fault begins
+	livelock   livelock              // detects servers that keep exchanging messages at a high rate
 }
 
 // machines is what faults can do to the process of a node.
@@ -54,17 +54,17 @@ type machines interface {
 	end(*node)
 	cutPower(*node)
 	restart(*node)
-	resume(*node)
-	vanish(*node)
-	publishNames()
+	resume(*node)  // continues a paused node
+	vanish(*node)  // cuts the power, and gives the node another address
+	publishNames() // gives the current DNS records to all running nodes
 }
 
 // A disturbance is the period with faults: from the moment at which a test asks for them until it calls Calm.
 //
 // For each kind, time is divided into slots, and half of the slots have an episode on average. Tests take milliseconds
-// or hours, so each slot is twice as long as the slot before, unless the test has set a pace. Episodes are drawn as in
-// package sim: each kind has a stream of choices for each question, and the nth choice of a stream belongs to the nth
-// slot.
+// or hours, so each slot is twice as long as the slot before, unless the test has set a pace, which limits the length
+// of slots. Episodes are drawn as in package sim: each kind has a stream of choices for each question (when, where, how
+// long and so on), and the nth choice of a stream belongs to the nth slot.
 type disturbance struct {
 	kinds  []string // kinds are the requested kinds that have episodes; a search can aim them at events.
 	on     []string // on are the requested kinds that this run injects at random moments.
@@ -84,13 +84,13 @@ type disturbance struct {
 const (
 	firstSlot  = 10 * time.Millisecond
 	maxSlot    = 10 * time.Second
-	moments    = 16 // An episode begins at one of these moments of its slot.
-	places     = 1 << 16
+	moments    = 16      // An episode begins at one of these moments of its slot.
+	places     = 1 << 16 // the number of values of episode.where
 	strengths  = 4
-	lengths    = 8 // Each length of an episode is twice the previous length.
-	shortest   = 100 * time.Millisecond
-	sides      = 4
-	operations = 16 // The power may fail at one of the next operations.
+	lengths    = 8                      // Each length of an episode is twice the previous length.
+	shortest   = 100 * time.Millisecond // the shortest length of an episode
+	sides      = 4                      // the number of values of episode.side
+	operations = 16                     // The power may fail at one of the next operations.
 
 	// These are the documented bounds of slow links and slow disks. They also hold while episodes overlap.
 	maxLinkDelay = 100 * time.Millisecond

@@ -31,13 +31,15 @@ func (in *injector) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk
 	if err := n.disk.SetFaults(faults); err != nil { // The faults are invalid.
 		return err
 	}
-	if n.diskFaults == nil || in.run.Test.FirstModel { // In old failure files, each change replaces all faults.
+	// Failure files of the first version of the simulated machine expect each change to replace all faults.
+	if n.diskFaults == nil || in.run.Test.FirstModel {
 		n.diskFaults = diskFaults{}
 	}
 	n.diskFaults[cause] = faults
 	if faults == (nodedisk.Faults{}) {
 		delete(n.diskFaults, cause)
 	}
+	// Failure files of the first two versions of the simulated machine were recorded without a bound on the delay.
 	if in.run.hasSecondModel() {
 		return n.disk.SetFaults(n.diskFaults.combined())
 	}
@@ -58,8 +60,8 @@ func (in *injector) failingDisk(e *episode, n *node) func() {
 	return in.breakDisk(e, n, fmt.Sprintf("its disk fails %d of 1000 operations", rate), nodedisk.Faults{Failing: rate})
 }
 
-// breakDisk gives the disk of a node one kind of fault. If the program exits meanwhile, it restarts when the fault
-// ends.
+// breakDisk gives the disk of a node one kind of fault, and returns the function that ends the fault. If the program
+// exits meanwhile, it restarts when the fault ends.
 func (in *injector) breakDisk(e *episode, n *node, text string, faults nodedisk.Faults) func() {
 	in.countEffects(e, func() uint64 {
 		status := n.disk.Status()

@@ -11,7 +11,7 @@ type faultLimit struct {
 	recovery time.Duration // A node still counts for this long after its fault.
 }
 
-// admit reports whether some nodes may have a fault that begins now, and then counts them as faulty.
+// admit reports whether the limit allows a fault of the victims that begins now. If so, it counts them as faulty.
 func (in *injector) admit(lasts time.Duration, victims ...*node) bool {
 	if in.limit.nodes == 0 {
 		return true
@@ -25,7 +25,8 @@ func (in *injector) admit(lasts time.Duration, victims ...*node) bool {
 	return true
 }
 
-// withinLimit reports whether some nodes may be faulty now.
+// withinLimit reports whether the limit allows the victims to be faulty now, in addition to the nodes that have a
+// fault, or are down, paused or shutting down.
 func (in *injector) withinLimit(victims ...*node) bool {
 	if in.limit.nodes == 0 {
 		return true

@@ -21,6 +21,7 @@ func hasHealthyPair(c *rig) bool {
 	})
 }
 
+// With a limit of one faulty node at a time, two of three servers always stay healthy. The limit 0 means no limit.
 func TestALimitOfOneNodeLeavesAMajority(t *testing.T) {
 	for _, limit := range []int{0, 1} {
 		keepsMajority, paused, split := true, map[string]bool{}, false
@@ -56,6 +57,8 @@ func TestARollingRestartWaitsForTheRecoveryOfEachNode(t *testing.T) {
 	require.Zero(t, c.injector.limit, "a later disturbance has no limit")
 }
 
+// The operator is the part of a test that performs administrative actions, such as a snapshot, when the fault injector
+// asks for them.
 func TestTheOperatorPerformsOneActionAtATime(t *testing.T) {
 	const kind = control.ActionPrefix + "snapshot"
 	c, _, _ := threeServers(choice.NewReplayer(nil, nil))

@@ -10,16 +10,17 @@ import (
 )
 
 // operator is the goroutine of a workload that performs its actions: administrative operations that the test supplies,
-// such as taking a snapshot. Each action is a kind of episode, so it is drawn, aimed at events and shrunk like a fault.
+// such as taking a snapshot. Each action is a kind of episode, so a search chooses, times and shrinks it like a fault.
 type operator struct {
 	respond func(control.Reply) // nil unless the operator waits for its next action
-	servers []string
-	latest  *overlay.Fault
+	servers []string            // the nodes on which it may act
+	latest  *overlay.Fault      // the record of its latest action
 }
 
 func isAction(kind string) bool { return strings.HasPrefix(kind, control.ActionPrefix) }
 
-// awaitAction serves control.NextAction.
+// awaitAction serves control.NextAction, with which the operator asks for its next action. r.Args has the error of the
+// previous action, if that has failed.
 func (in *injector) awaitAction(r control.Request, respond func(control.Reply)) {
 	if latest := in.operator.latest; latest != nil && len(r.Args) > 0 {
 		latest.Text += fmt.Sprintf(", which fails: %.120q", r.Args[0])

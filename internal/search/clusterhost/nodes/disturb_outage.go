@@ -7,19 +7,21 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A workload detects stuck servers only if they are still stuck when the faults end. A run with holds has dozens of
-// faults, and a later restart or failover nearly always gets the servers going again. So in some of these runs, no new
-// fault begins while the servers accept no writes.
+// A built-in workload of sim/cluster detects stuck servers only if they are still stuck when the faults end. A run with
+// holds (goroutines that stand still while a fault begins) has dozens of faults, and a later restart or failover nearly
+// always gets the servers going again. So in some of these runs, no new fault begins while the servers accept no
+// writes.
 
 const (
-	outageLabel = "workload/wait out outages"
+	outageLabel = "workload/wait out outages" // the name of the choice that drawWaiting makes
 	// minOutage is the time without a successful write after which the servers count as unavailable. No client of a
 	// workload pauses for longer.
 	minOutage = 500 * time.Millisecond
 )
 
-// drawWaiting decides whether new faults are suspended during outages. The weight of that alternative is 0 unless
-// BesideHolds raises it. If it is chosen, the reply asks the workload to report its successful writes.
+// drawWaiting decides whether new faults are suspended during outages. The weight of that alternative is 0, except in
+// runs with holds, where BesideHolds raises it. If it is chosen, the reply asks the workload to report its successful
+// writes.
 func (in *injector) drawWaiting(d *disturbance) (reply control.Reply) {
 	d.waitsOutOutages = d.ofWorkload && in.choices.weighted(choice.Config, outageLabel, []uint32{1, 0}) == 1
 	if d.waitsOutOutages {
@@ -28,7 +30,7 @@ func (in *injector) drawWaiting(d *disturbance) (reply control.Reply) {
 	return reply
 }
 
-// noteWrite serves control.Written.
+// noteWrite records the time of a successful write, which the workload reports with control.Written.
 func (in *injector) noteWrite() {
 	if in.disturbed != nil {
 		in.disturbed.written = in.clock.Now

@@ -9,26 +9,30 @@ import (
 )
 
 // A pace spreads the faults of a built-in workload of sim/cluster evenly over its length. Time is divided into slots,
-// each with at most one fault of a kind. By default each slot is twice as long as the slot before, which would put most
-// faults into the first second, when the servers have no state yet. The zero value is for all other tests, whose length
-// is unknown.
+// each with at most one fault of a kind. Without a pace, each slot is twice as long as the slot before, which would put
+// most faults into the first second, when the servers have no state yet. The zero value is for all other tests, whose
+// length is unknown.
 //
-// The choices of a pace affect only each other's weights, so shrinking can shorten a run without moving its faults.
+// The drawn length changes only the probabilities of the slot sizes, not what a recorded choice means. So shrinking can
+// shorten a run without moving its faults.
 type pace struct {
 	length time.Duration // how long the clients run and faults are injected
 	slot   time.Duration // the length of a slot, for each kind of fault
 	gap    time.Duration // the mean time between two faults of any kind
-	// focus selects the node that gets most faults and actions, or is 0. Many bugs need several faults on one node,
-	// such as a shutdown during a snapshot on a slow disk, while the other nodes continue to serve.
+	// focus selects the node that gets most faults and actions, or is 0. An action is an operation that the test has
+	// registered, such as taking a snapshot, and that is injected like a fault. Many bugs need several faults on one
+	// node, such as a shutdown during a snapshot on a slow disk, while the other nodes continue to serve.
 	focus int
 }
 
 const (
+	// The labels of the choices that make up a pace.
 	lengthLabel = "workload/length"
 	slotLabel   = "workload/slot"
 	focusLabel  = "workload/focus"
 
-	slotSizes = 6 // Each slot size is half the previous size, and the last is a control.Beat.
+	// Each slot size is half the previous size. The last is control.Beat, the period of clients' requests.
+	slotSizes = 6
 	minGap    = 500 * time.Millisecond
 	maxGap    = 4 * time.Second
 	offsets   = 16 // A fault begins up to this many ms after a control.Beat, while requests are in flight.
@@ -45,7 +49,8 @@ func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Dur
 		weights = slices.Insert(weights, 0, 1<<(len(weights)-1))
 	}
 	in.pace = pace{length: min(r.Min<<in.choices.weighted(choice.Config, lengthLabel, weights), r.Max)}
-	// Run for the full length, but keep the drawn pace, so that the faults are the same as in the short run.
+	// Short runs are not allowed. Run for r.Max, but keep the drawn pace, so that the faults are the same as in a short
+	// run.
 	if in.run.Short == nil {
 		return r.Max
 	}
@@ -53,6 +58,7 @@ func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Dur
 	return in.pace.length
 }
 
+// noteShort records in Run.Short whether a workload has ended before its maximum duration and has passed.
 func (r *Run) noteShort(hasPassed bool) {
 	if r.Short != nil {
 		*r.Short = hasPassed
@@ -90,12 +96,14 @@ func (p pace) slotOf(kind string) time.Duration {
 	return p.slot
 }
 
+// slotSize converts a choice, from 0 to slotSizes-1, to the length of a slot.
 func slotSize(answer int) time.Duration { return control.Beat << (slotSizes - 1 - answer) }
 
 // gapOf returns the mean time between two faults. On average, every second slot of a kind has a fault.
 func gapOf(slot time.Duration, kinds int) time.Duration { return 2 * slot / time.Duration(kinds) }
 
-// slotWeights allows the slots that give a run at least two faults, and the servers some time between them.
+// slotWeights returns the weights of the slot sizes. It allows the sizes that give a run at least two faults, and leave
+// the servers some time between them.
 func slotWeights(length time.Duration, kinds int) []uint32 {
 	weights := make([]uint32, slotSizes)
 	for answer := range weights {

@@ -22,7 +22,7 @@ const (
 	shapeBridge          // the servers are split in two, except for one server that reaches both sides
 	shapeFlapping        // a split comes and goes
 	shapeLossy           // some servers lose packets, also the packets of clients
-	shapes
+	shapes               // the number of shapes
 )
 
 // By the strength of a fault: how many packets per thousand a lossy link drops, as in package sim, and how many times a
@@ -32,8 +32,8 @@ var (
 	flaps      = [strengths]int{2, 3, 5, 9}
 )
 
-// shapeOf returns the partition of an episode among at least one server. A shape that needs more servers than there are
-// is replaced by a simpler shape.
+// shapeOf returns the partition for an episode. servers must not be empty. A shape that needs more servers than there
+// are is replaced by a simpler shape.
 func shapeOf(e *episode, servers []string, busiest string) *network.Partition {
 	bits := min(len(servers), 15)
 	subset := func(mask int) (side []string) {
@@ -66,7 +66,8 @@ func shapeOf(e *episode, servers []string, busiest string) *network.Partition {
 	return p
 }
 
-// partition disturbs the links between some nodes.
+// partition disturbs the links between some nodes. It returns the function that heals them, or nil if the partition is
+// not allowed.
 func (in *injector) partition(e *episode, servers []*node) func() {
 	p := shapeOf(e, namesOf(servers), busiest(servers, in.clock.Now).Name)
 	if !in.admitPartition(e.lasts, p.Side, p.Others) {

@@ -14,11 +14,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// realisticKinds are the faults that only a realistic network has.
+// realisticKinds are the faults that need a realistic network, which a test turns on with UseRealisticNetwork.
 var realisticKinds = []string{sim.FaultBlackHole.String(), sim.FaultVanish.String(), sim.FaultLookup.String()}
 
 var errNotRealistic = errors.New("it needs a realistic network: call UseRealisticNetwork after New")
 
+// slowLookups has the delay of a name lookup for each strength of an episode.
 var slowLookups = [strengths]time.Duration{100 * time.Millisecond, time.Second, 5 * time.Second, 10 * time.Second}
 
 // actOnRealisticNetwork serves the requests of a test that need a realistic network.
@@ -58,7 +59,9 @@ func (c *cluster) actOnRealisticNetwork(r control.Request) error {
 	return nil
 }
 
-// blackHole drops the packets of all connections of a node, or of its connections to one peer.
+// blackHole drops the packets of all connections of a node, or of its connections to one peer. The drawn numbers of the
+// episode (side, where and strength) select which. Like the other faults in this file, it returns the function that
+// ends the episode, or nil if there is nothing to undo.
 func (in *injector) blackHole(e *episode, n *node) func() {
 	var peers []*network.Endpoint
 	if conns := in.net.ConnsOf(n.Endpoint); len(conns) > 0 && e.side%2 == 1 {
@@ -81,6 +84,7 @@ func describeBlackHole(peers []*network.Endpoint) string {
 
 const vanishText = "its machine vanishes, and returns at another address"
 
+// vanish cuts the power of a node without its peers being told. The node returns at another address.
 func (in *injector) vanish(e *episode, n *node) func() {
 	n.powerFault = e.fault
 	in.machines.vanish(n)
@@ -88,6 +92,7 @@ func (in *injector) vanish(e *episode, n *node) func() {
 	return func() { in.restorePower(n) }
 }
 
+// disturbLookups makes a node's name lookups slow, fail, or return addresses at which nothing responds.
 func (in *injector) disturbLookups(e *episode, n *node) func() {
 	delay := int64(slowLookups[e.strength])
 	variants := [sides]shm.Resolver{{Delay: delay}, {Fails: true}, {Dead: 1 + e.strength}, {Delay: delay, Fails: true}}

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// The shapes of a graceful restart. Their numbers are in failure files.
+// The variants (shapes) of a graceful restart. Failure files record their numbers.
 const (
 	restartOne     = iota // One server restarts.
 	restartRolling        // All servers restart, one after the other.
@@ -24,7 +24,7 @@ const gracePeriod = 30 * time.Second
 
 // A shutdown is the part of a graceful restart between the signal and the exit of the program.
 type shutdown struct {
-	disturbance *disturbance
+	disturbance *disturbance  // the period of faults to which the restart belongs
 	began       int64         // began is when the program got the signal.
 	downtime    time.Duration // downtime passes between the exit and the start, and again before the next node stops.
 	remaining   []*node       // remaining are the nodes that a rolling restart has yet to stop.
@@ -107,7 +107,7 @@ func (in *injector) requireShutdowns(within time.Duration) {
 
 // endShutdown plans the start of a program that has ended during a graceful restart, for whatever reason.
 func (in *injector) endShutdown(n *node) {
-	s, life := *n.shutdown, n.life
+	s, life := *n.shutdown, n.life // life identifies the process that has ended
 	n.shutdown = nil
 	// After a power cut, the signal may still be pending. It must not reach the next process.
 	n.Pending = slices.DeleteFunc(n.Pending, func(f frame) bool { return f.Kind == shm.FrameSignal })
@@ -144,9 +144,9 @@ func (in *injector) continueRolling(s shutdown) {
 	fault.Text = "the rolling restart continues: " + fault.Text
 }
 
-// replyWhenRestarted replies to the calls of Calm, unless a program is still shutting down. Calm promises that all
-// programs run, and killing a program before its grace period has ended would be a crash that the test has not asked
-// for.
+// replyWhenRestarted replies to the test's calls of Cluster.Calm, unless a program is still shutting down. Calm ends
+// all faults and promises that all programs run. Killing a program before its grace period has ended would be a crash
+// that the test has not asked for.
 func (in *injector) replyWhenRestarted(calls ...func(control.Reply)) {
 	in.calming = append(in.calming, calls...)
 	if slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.shutdown != nil }) {

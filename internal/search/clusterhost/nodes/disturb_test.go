@@ -16,6 +16,7 @@ import (
 )
 
 func TestOverlappingEpisodesKeepTheDocumentedBounds(t *testing.T) {
+	// SecondModel selects the earlier behaviour of the simulator, with which stored failure files were recorded.
 	for second, want := range map[bool]time.Duration{false: 100 * time.Millisecond, true: 300 * time.Millisecond} {
 		c := idleCluster(Run{Chooser: firstOf{}, Test: overlay.Run{SecondModel: second}}, newNode("a"), newNode("b"))
 		a, b := c.roster.named("a"), c.roster.named("b")
@@ -31,6 +32,7 @@ func TestOverlappingEpisodesKeepTheDocumentedBounds(t *testing.T) {
 	require.Equal(t, time.Minute+time.Second, active.bounded().Slow, "the test's own delay is added")
 }
 
+// Whether faults begin while the nodes start for the first time is a choice of the run. By default they do not.
 func TestTheRunDecidesWhetherFaultsDisturbTheFirstStart(t *testing.T) {
 	request := control.Request{Action: control.DisturbStart, Faults: []string{"partition"}}
 	c, _, _ := threeServers(choice.NewReplayer(nil, nil))
@@ -47,7 +49,8 @@ func TestTheRunDecidesWhetherFaultsDisturbTheFirstStart(t *testing.T) {
 	require.False(t, c.injector.supervisor.covers(c.clock.Now+1))
 }
 
-// restarting returns a cluster in which a graceful restart has begun at node b, with a downtime of a second.
+// restarting returns a cluster in which a graceful restart has begun at node b, with a downtime of a second. shape is
+// restartOne or restartRolling.
 func restarting(t *testing.T, shape int) *rig {
 	c, _, _ := threeServers(choice.NewReplayer(nil, nil))
 	require.NoError(t, c.injector.disturb([]string{gracefulRestart}))
@@ -83,6 +86,8 @@ func TestARollingRestartStopsOneNodeAtATime(t *testing.T) {
 	}
 }
 
+// Calm is the request that ends all faults. Its reply waits for a node that is shutting down, and no further node is
+// restarted.
 func TestCalmWaitsForAShutdownAndEndsARollingRestart(t *testing.T) {
 	c := restarting(t, restartRolling)
 	c.controller.converse(c.roster.test, frame{Kind: shm.FrameDial, Conn: 1})

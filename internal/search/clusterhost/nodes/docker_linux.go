@@ -17,9 +17,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// docker is the dockerapi.Host of a run. The engine is served at the host's own address, as package control is. It is
-// only called from planned events: while nodes run, the host's goroutine is locked to its thread (see affinity), and
-// cannot resume the engine's coroutines.
+// docker is the dockerapi.Host of a run: it runs the containers of the simulated Docker engine as nodes. The test
+// reaches the engine at the host's own address, where it also sends the requests of package control.
+//
+// The engine is only called from events of the cluster's clock, between the steps of nodes: while nodes run, the host's
+// goroutine is locked to its thread (see affinity), and cannot resume the engine's coroutines.
 type docker struct {
 	c      *cluster
 	engine *dockerapi.Engine
@@ -33,7 +35,7 @@ type dockerConn struct {
 	id     uint64
 	node   *node
 	engine *dockerapi.Conn
-	taken  int // The node does not know yet that this many bytes were read.
+	taken  int // bytes that were read from the node, and not yet acknowledged to it
 }
 
 // serveDocker takes a frame for the host, and reports whether it is for the simulated Docker.
@@ -225,7 +227,7 @@ func (d *docker) Freeze(name string, frozen bool) {
 
 func (d *docker) Remove(name string) { d.c.outcome.fail(d.c.roster.named(name).freeGuest()) }
 
-// unpublished is an entry of shm.Local that no address matches.
+// unpublished marks a free entry in the test's table of forwarded ports (shm.Local). No address matches it.
 var unpublished = shm.LocalServer{LocalPort: 1 << 32, Address: 1 << 32}
 
 func (d *docker) Publish(localPort int, name string, port int) error {
@@ -265,7 +267,7 @@ func (d *docker) Unpublish(localPort int) {
 	}
 }
 
-// closeDocker ends the engine, and adds what it has seen to the LocalRun.
+// closeDocker ends the engine, and adds its refused requests and the exits of its containers to the run's LocalRun.
 func (h *controller) closeDocker() {
 	if h.docker == nil {
 		return

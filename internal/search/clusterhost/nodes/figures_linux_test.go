@@ -18,7 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// measuredRuns is how often each cluster is run for a figure.
+// measuredRuns is how often each cluster is run for a figure. The tests of this file measure the performance figures in
+// benchmarks/performance.md.
 const measuredRuns = 20
 
 // The packages with the clusters that are measured.
@@ -71,7 +72,7 @@ func passes(t *testing.T, run Run) overlay.Result {
 
 // TestFiguresOfSpeed logs how fast clusters run, each run under the faults of another seed.
 func TestFiguresOfSpeed(t *testing.T) {
-	for _, c := range []struct{ name, folder, test string }{
+	for _, c := range []struct{ name, folder, test string }{ // name is the number of nodes
 		{"1", starts, "TestOneServer"},
 		{"3", raft, "TestEntriesAreKept"},
 		{"12", deployed, "TestTwelveNodesLosePower"},

@@ -15,12 +15,12 @@ import (
 // faults it allows. If the test does anything else first, the program starts undisturbed.
 
 const (
-	maxHold            = 100 * time.Millisecond
-	maxStartOperations = 64
-	maxStartTime       = 5 * time.Second
+	maxHold            = 100 * time.Millisecond // how long a start may be postponed
+	maxStartOperations = 64                     // a fault can follow only this many of the first disk operations
+	maxStartTime       = 5 * time.Second        // after this time, a start counts as over
 )
 
-// startKinds are the faults that can interrupt a first start. Failure files have their positions.
+// startKinds are the faults that can interrupt a first start. Failure files record their indexes.
 var startKinds = []string{sim.FaultCrash.String(), PowerCut}
 
 // firstStarts lets faults be aimed at the first starts of Go programs.
@@ -30,6 +30,7 @@ type firstStarts struct {
 	offered  []*firstStart // the starts after which the test has begun a workload; faults can be aimed at them
 }
 
+// firstStart is the first start of one node's program. Its Trigger describes it to the search.
 type firstStart struct {
 	Trigger
 	node  *node
@@ -98,7 +99,8 @@ func (fs *firstStarts) noteFrame(from, to *node, f frame) {
 	}
 }
 
-// countOperations is called after each window of a node.
+// countOperations updates how many disk operations each start has made. It is called after a node has run for a window
+// of virtual time.
 func (fs *firstStarts) countOperations() {
 	for _, s := range fs.offered {
 		took := time.Duration(fs.injector.clock.Now - s.began)
@@ -155,7 +157,8 @@ func (fs *firstStarts) triggers() (all []Trigger) {
 	return all
 }
 
-// StartAims returns, for each of the Kinds of a first start, a fault after each of its Operations.
+// StartAims returns the faults that the search can aim at a first start: for each of t.Kinds, one fault after each disk
+// operation.
 func (t Trigger) StartAims() (byKind [][]Aim) {
 	var f Form
 	for f.Length < lengths-1 && shortest<<f.Length < 2*t.Left { // The episode must outlast the start.
@@ -183,7 +186,8 @@ func (in *injector) interruptStart(e *episode) (undo func()) {
 	return func() { in.restorePower(n) }
 }
 
-// crashedAtOperation reports whether the disk has ended the process of a node for a crash, and describes that fault.
+// crashedAtOperation reports whether the process of a node has ended because a crash was aimed at one of its disk
+// operations. If so, it fills in the description of that fault.
 func (in *injector) crashedAtOperation(n *node) bool {
 	status, fault := n.disk.Status(), n.powerFault
 	if !status.Cut || fault == nil || fault.Kind == PowerCut {

@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// A runner runs a process for one window (an interval of virtual time) at a time. It is a link for a Go program, and a
-// guestRunner for an installed server.
+// A runner runs a process for one window (an interval of virtual time) at a time. The type link implements it for a Go
+// program, and guestRunner for an installed server.
 type runner interface {
 	run()       // lets the process run the window that is set in its shared memory
 	wait() bool // returns at the end of the window, or false when the process has ended
@@ -31,8 +31,8 @@ type guests struct {
 	// bytes and mutedBytes count the recorded traffic. Muted traffic, which reports leave out, has its own limit, so it
 	// displaces nothing.
 	bytes, mutedBytes int
-	// callers has the shm.FrameCallers of the requests that are on their way, by connection. It is filled only if the
-	// run records details for a report (overlay.Run.Describe).
+	// callers has, by connection, the call stacks (frames of the kind shm.FrameCallers) of the requests that are on
+	// their way. It is filled only if the run records details for a report (overlay.Run.Describe).
 	callers map[uint64][]frame
 }
 
@@ -42,7 +42,8 @@ func (gs *guests) noteCallers(f frame) {
 	}
 }
 
-// requestSegment describes a request that arrives from a client, with its sender if callers has it.
+// requestSegment describes a request that arrives from a client. It includes the sending goroutine and its stack if
+// gs.callers has them.
 func (gs *guests) requestSegment(client *node, f frame) overlay.Segment {
 	s := overlay.Segment{Data: f.Data, At: sinceEpoch(f.At)}
 	waiting := gs.callers[f.Conn]

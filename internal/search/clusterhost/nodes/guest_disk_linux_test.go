@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// copyOfTestFolder returns a copy that the user of guests can read.
+// copyOfTestFolder returns a copy of folder that the operating system account under which guests run can read.
 func copyOfTestFolder(t *testing.T, folder, pattern string) string {
 	copied, err := os.MkdirTemp("", pattern)
 	require.NoError(t, err)
@@ -25,6 +25,8 @@ func copyOfTestFolder(t *testing.T, folder, pattern string) string {
 	return copied
 }
 
+// TestTheFilesOfGuests runs each test of testdata/files, in which guests use a simulated disk. After a power cut, a
+// database must lose data if, and only if, it does not sync every write.
 func TestTheFilesOfGuests(t *testing.T) {
 	need.Postgres(t)
 	need.Redis(t)

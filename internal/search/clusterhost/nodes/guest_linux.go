@@ -21,11 +21,11 @@ import (
 // guestNode is the state that a node with an installed server keeps across restarts.
 type guestNode struct {
 	server  *servers.Server
-	program *guest.Program // the program of server, as this node starts it
-	args    []string       // the arguments that precede the arguments of the start request
-	files   *guest.Snapshot
-	folder  *guest.Folder
-	result  *overlay.Guest
+	program *guest.Program  // the program of server, as this node starts it
+	args    []string        // the arguments that precede the arguments of the start request
+	files   *guest.Snapshot // the initial files
+	folder  *guest.Folder   // the working copy of files
+	result  *overlay.Guest  // what the result of the run reports about this server
 }
 
 func isInstalledProgram(name, folder string) bool { return guest.IsInstalled(name, folder) }
@@ -120,10 +120,11 @@ func (gs *guests) snapshotOf(g *guestNode, r *control.Guest) (_ *guest.Snapshot,
 	return guest.Derived(key, func(path string) error { return gs.runMigration(migration{r.Function, path}) })
 }
 
-// migration is the purpose of a run in which the test calls a migration function. It is a value of the run's context.
+// migration marks a run that exists only to call the test's migration function and save the resulting database. It is a
+// value of the run's context.
 type migration struct {
 	function string // see control.Guest
-	path     string // for the snapshot
+	path     string // where to save the snapshot
 }
 
 type migrationKey struct{}
@@ -214,7 +215,8 @@ func (c *cluster) launchGuest(n *node, p *process) (err error) {
 	return err
 }
 
-// forwardedOf returns the local servers that a guest reaches on its localhost. Database servers get no such ports.
+// forwardedOf returns the servers whose ports are forwarded to a guest's localhost. A guest that is itself a database
+// server gets no forwarded ports.
 func (r *Run) forwardedOf(n *node) (all []shm.LocalServer) {
 	if r.hasLocal(n) && n.program.Guest.Kind == "" {
 		for _, s := range r.Local.servers {
@@ -241,7 +243,7 @@ func (n *node) noteDeparture(f frame, written int64) {
 	}
 }
 
-// freeGuest gives up the files of a node whose process has ended.
+// freeGuest releases the folder of a node whose process has ended.
 func (n *node) freeGuest() (err error) {
 	if n.guest != nil && n.sqlite == nil {
 		n.guest, err = nil, n.guest.folder.Release()

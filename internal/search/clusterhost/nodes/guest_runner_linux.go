@@ -17,21 +17,21 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// guestRunner does for one process of an installed server what the runtime of a Go node does by itself: it takes the
-// frames of a window (an interval of virtual time) from the shared memory, runs the window, and stores the sent frames
-// in that memory.
+// guestRunner does for one process of an installed server what the runtime of a Go node does by itself. It takes the
+// frames (packets and other events) of a window (an interval of virtual time) from the shared memory, runs the window,
+// and stores the sent frames in that memory.
 type guestRunner struct {
 	guests  *guests
 	delays  *delays
 	node    *node
 	guest   *overlay.Guest
 	process *process
-	machine *guest.Machine
+	machine *guest.Machine // the running server
 
 	conns   map[uint64]*guestConn
 	planned []frame // the timeouts of unanswered dials, and the name server's late responses; sorted by time
 	outbox  []frame
-	granted bool
+	granted bool // the host has allowed the next window to run
 	stopped bool
 	hash    uint64 // a hash of all that the server has sent, with the times
 }
@@ -41,13 +41,13 @@ type guestConn struct {
 	id     uint64
 	client *node // nil if the server has opened the connection
 	peer   uint64
-	commit commitState
+	commit commitState // what is needed to delay the connection's commits
 	setup  dbwire.Setup
 
 	peerEnded, guestEnded bool // That side sends no more.
 }
 
-// maxUnconfirmed is how many bytes a Go node reads before it lets its peer send more.
+// maxUnconfirmed is how many bytes a Go node reads before it tells its peer to send more, for flow control.
 const maxUnconfirmed = 16 << 10
 
 const loopback = 127<<24 | 1
@@ -100,7 +100,7 @@ func (r *guestRunner) names() func(uint32) string {
 	}
 }
 
-// next returns when something happens in the guest if nobody sends anything.
+// next returns the time of the guest's next event if nobody sends anything to it.
 func (r *guestRunner) next() int64 {
 	if len(r.planned) > 0 {
 		return min(r.machine.Next(), r.planned[0].At)
@@ -180,12 +180,13 @@ func (r *guestRunner) accept(f frame) {
 	}
 	commit := commitState{Database: db.Of(r.guest.Protocol)}
 	r.conns[f.Conn] = &guestConn{id: f.Conn, client: client, peer: f.Peer, commit: commit}
-	r.respond(f, shm.FrameAccepted, uint64(min(len(r.guest.Protocol), 1))) // see shm.FrameCallers
+	// A Port of 1 asks for the client's stacks; see shm.FrameCallers.
+	r.respond(f, shm.FrameAccepted, uint64(min(len(r.guest.Protocol), 1)))
 	r.machine.Accept()
 }
 
-// noteArrival updates the state of a connection on which a frame arrives. It reports whether a commit that follows may
-// be slow.
+// noteArrival updates the state of a connection on which a frame arrives. It reports whether the search may delay a
+// database commit that follows.
 func (r *guestRunner) noteArrival(conn *guestConn, f frame) bool {
 	switch f.Kind {
 	case shm.FrameData:

@@ -13,10 +13,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// Computing takes no virtual time, so other faults nearly always find each goroutine waiting. A real SIGTERM or
-// partition arrives between any two lines. A hold stops a goroutine there, and begins such a fault meanwhile.
+// Computation takes no virtual time, so ordinary faults nearly always find each goroutine waiting. A real SIGTERM or
+// partition can arrive between any two lines. A hold stops a goroutine between two lines, and begins a fault meanwhile.
+// A place is a source position where a goroutine can be held, and a pass is one execution of a place. A disturbance is
+// a period in which the test has asked for faults.
 
-// HoldKind is the kind of these faults.
+// HoldKind is the name of the fault kind for holds.
 const HoldKind = "hold"
 
 // holdTimes are the lengths of holds. A goroutine that stands still for long can break a correct lease, so a test that
@@ -27,14 +29,15 @@ var holdTimes = [...]time.Duration{
 
 const (
 	shortHolds = 2
-	// holdRest passes between the beginnings of any two holds, and between the holds of one node.
+	// holdRest is the minimum time between the beginnings of any two holds, and between two holds of one node.
 	holdRest = 100 * time.Millisecond
 	// suspectShutdown is the time after which a shutdown is suspected to hang. No other fault then ends the program.
 	suspectShutdown = time.Second
 )
 
-// holdWeights returns the weights of holdTimes and of the lengths of the fault that begins during the hold. A program
-// that has ended should soon be back for the next hold.
+// holdWeights returns the random weights for the length of a hold (holdTimes), and for the length of the fault of the
+// given kind that begins during the hold. Faults that end a program are mostly short, so that the program is soon back
+// for the next hold.
 func holdWeights(kind string) (times, faultLengths []uint32) {
 	switch {
 	case kind == gracefulRestart:
@@ -48,7 +51,8 @@ func holdWeights(kind string) (times, faultLengths []uint32) {
 	return []uint32{10, 2, 1, 1}, []uint32{1, 1, 1, 1, 1}
 }
 
-// passWeights are the weights of the choice of Hold.Pass. With them, a random seed always chooses 0, for no hold.
+// passWeights are the weights for choosing Hold.Pass. All weight is on 0, which means no hold: only the search plans
+// holds, and a random seed never does.
 var passWeights = append([]uint32{1}, make([]uint32, MaxPasses)...)
 
 // HeldKindWeight says how promising a kind of fault is during a hold. It prefers faults to which the other goroutines
@@ -75,13 +79,14 @@ type PlaceUse struct {
 	Held   []string // Held has the kind of fault that began during each hold, or HoldKind for no fault.
 }
 
-// holder has the holds of a run. It plans no event for a hold that never begins, so a replay can omit such holds.
+// holder is the state of a run's holds. It schedules no event for a hold that never begins, so a replay can omit such
+// holds.
 type holder struct {
 	Trigger                  // for the search; its Places are nil until a test asks for holds
 	began     int64          // when a test first asked for holds
 	over      [MaxHolds]bool // which of Run.Holds have already taken place
-	restEnds  int64
-	grantStep uint64 // the latest step in which a node was allowed to hold
+	restEnds  int64          // the earliest time of the next hold
+	grantStep uint64         // the latest step in which a node was allowed to hold
 }
 
 // beginHolds is called when a disturbance with holds has chosen its nodes.
@@ -140,7 +145,7 @@ func (in *injector) isInFocus(n *node) bool {
 	return focus == nil || focus == n || focus.program.Guest != nil
 }
 
-// planHolds makes a process count its places, and wait for the holds that are not over.
+// planHolds makes a process count its passes of each place, and arms the holds that have not taken place yet.
 func (in *injector) planHolds(places *shm.Places) {
 	places.Counts, places.Planned = true, uint64(len(in.run.Holds))
 	for i, h := range in.run.Holds {
@@ -157,7 +162,7 @@ func (in *injector) planHolds(places *shm.Places) {
 	}
 }
 
-// countedPlaces returns nil unless the process of a node counts its places.
+// countedPlaces returns the counters and holds in the shared memory of a node's process, or nil if it is not counting.
 func (n *node) countedPlaces() *shm.Places {
 	if n.process == nil || n.process.memory.Shared == nil || !n.process.memory.Value.Places.Counts {
 		return nil
@@ -183,7 +188,8 @@ func (in *injector) collectPlaces(n *node) {
 	}
 }
 
-// held serves a shm.FrameHeld: it decides how long the goroutine waits, and which fault begins meanwhile.
+// held handles a shm.FrameHeld, by which a node reports that a goroutine has stopped; f.Port is the index of the hold.
+// It decides how long the goroutine waits, and which fault begins meanwhile.
 func (in *injector) held(n *node, f frame) {
 	h, current, process := in.run.Holds[f.Port], in.disturbed, n.process
 	in.holder.over[f.Port] = true
@@ -226,7 +232,8 @@ func (in *injector) drawHold(h Hold, d *disturbance) (*episode, time.Duration) {
 	times, faultLengths := holdWeights(e.kind)
 	if e.kind != "" {
 		e.lasts = shortest << weighted("length", faultLengths)
-		e.side, e.strength = draw("side", sides/2), draw("strength", strengths) // Other sides select the busiest node.
+		// A side selects the nodes of a partition. The upper half of the values would select the busiest node.
+		e.side, e.strength = draw("side", sides/2), draw("strength", strengths)
 		// A rolling restart would leave no server for the next holds.
 		if e.kind != gracefulRestart {
 			e.drawVariant(draw)

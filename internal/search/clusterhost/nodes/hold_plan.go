@@ -91,6 +91,7 @@ const (
 	MaxPasses = 16
 )
 
+// A hold is stored as the answers to several questions (each a choice.Choice), whose labels are "hold/PLACE/QUESTION".
 const (
 	holdLabel    = "hold/"
 	passQuestion = "pass"
@@ -164,10 +165,10 @@ func AnswerHolds(holds []Hold, c choice.Choice) (answer int, ok bool) {
 	return 0, false
 }
 
-// BesideHolds returns a question with the weights that it has in a run with holds. Such a run is as long as possible,
+// BesideHolds adjusts the weights of a configuration choice for a run with holds. Such a run is as long as possible,
 // because a short run spends most of its time on startup and checks. It has fewer kinds of random faults, so that the
-// servers still reach their places, and more kinds of actions, which lead to further places. In half of these runs, no
-// fault begins during an outage.
+// servers still reach the places of the holds, and more kinds of the test's own actions, which lead to further places.
+// In half of these runs, no fault begins during an outage.
 func BesideHolds(c choice.Choice) choice.Choice {
 	if c.Kind != choice.Config {
 		return c

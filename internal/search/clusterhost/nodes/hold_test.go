@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+// janitor is the place in the source at which these tests hold a goroutine: line 43 of main.go, called from lines 7 to
+// 9 of serve.go.
 var janitor = Place{{"main.go", 43, 43}, {"serve.go", 7, 9}}
 
 func TestHoldsAreReadFromTheKeysOfAFailureFile(t *testing.T) {
@@ -36,7 +38,8 @@ func TestHoldsAreReadFromTheKeysOfAFailureFile(t *testing.T) {
 	}
 }
 
-// holding returns a cluster with a hold at the place janitor. chooser answers the questions about the hold.
+// holding returns a cluster with a hold at the place janitor, and two of its servers. chooser makes the choices of the
+// hold, such as its length.
 func holding(t *testing.T, chooser choice.Chooser, faults ...string) (c *rig, a, b *node) {
 	c, a, b = threeServers(chooser)
 	c.run.Holds = []Hold{{Place: janitor, Pass: 1}}
@@ -47,21 +50,24 @@ func holding(t *testing.T, chooser choice.Chooser, faults ...string) (c *rig, a,
 	return c, a, b
 }
 
-// mayHoldFrom begins a window of a node, and returns from when it may hold a goroutine.
+// mayHoldFrom begins a node's next interval of virtual time, and returns the time from which the node may hold a
+// goroutine.
 func mayHoldFrom(c *rig, n *node) uint64 {
 	c.clock.Step++
 	c.injector.allowHold(n, &n.process.memory.Value.Places)
 	return n.process.memory.Value.Places.NotBefore
 }
 
-// hold lets a node report the hold, and returns how long its goroutine must wait.
+// hold lets a node report that a goroutine has reached the place of the hold, and returns how long that goroutine must
+// wait.
 func hold(c *rig, n *node) time.Duration {
 	mayHoldFrom(c, n)
 	c.injector.held(n, frame{Kind: shm.FrameHeld, At: c.clock.Now, Data: []byte("43\tmain.sweep\t/src/main.go\n")})
 	return time.Duration(int64(n.countedPlaces().Until) - c.clock.Now)
 }
 
-// lastOf picks the last alternative for the length of a hold, and answers other questions from the map.
+// lastOf is a chooser that picks the last alternative for the length of a hold. It takes all other choices from the
+// map, by their labels.
 type lastOf map[string]int
 
 func (l lastOf) Choose(c choice.Choice) int {
@@ -99,7 +105,7 @@ func TestHalfOfTheHoldsOutlastTheDrainOfAShutdown(t *testing.T) {
 	require.Less(t, long[0], 30, "other holds are mostly short")
 }
 
-// holdChooser answers the questions about its holds.
+// holdChooser is a chooser that makes the choices which its holds have planned.
 type holdChooser []Hold
 
 func (holds holdChooser) Choose(c choice.Choice) int {
@@ -150,7 +156,7 @@ func TestOnlyTheNodeThatARunFocusesOnHasHolds(t *testing.T) {
 func TestALivelockIsManyMoreMessagesThanUsual(t *testing.T) {
 	busy := func(seconds int) []int { return slices.Repeat([]int{900}, seconds) }
 	for name, c := range map[string]struct {
-		during, after []int // the messages of each second
+		during, after []int // the messages of each second, during and after the faults
 		want          bool
 	}{
 		"it follows the faults":       {[]int{90, 90, 90}, []int{600, 600, 600, 600, 600, 600}, true},
@@ -187,6 +193,8 @@ func TestHoldsWithoutAGoProgramAreReportedAsNotChecked(t *testing.T) {
 	require.Equal(t, "holds, which no disturbed node can have", c.outcome.entries[0].Name)
 }
 
+// In some runs, no fault or hold begins once the workload has had no successful write for a while, until it reports a
+// write again.
 func TestFaultsAndHoldsWaitOutAnOutage(t *testing.T) {
 	const forbidden = uint64(math.MaxUint64)
 	for _, waits := range []bool{false, true} {

@@ -12,14 +12,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/servers"
 )
 
-// images chooses the installed servers that stand in for images. The runs of a search share it.
+// images chooses the installed servers that stand in for the Docker images that tests ask for. The runs of a search
+// share it.
 type images struct {
 	installed []*servers.Server
 	unusable  error // unusable says why other servers of this machine are left out.
 
 	mu      sync.Mutex // mu guards the following fields.
-	notices []string
-	taken   int // how many of the notices Local.Notices has returned
+	notices []string   // messages for the user about servers that differ from their images
+	taken   int        // how many of the notices Local.Notices has returned
 }
 
 func findImages() *images {
@@ -83,9 +84,9 @@ func (all *images) choose(image dockerapi.Image) (*servers.Server, error) {
 	return p, nil
 }
 
-// nearest returns the newest server of the series that an image asks for. If that series is not installed, it returns
-// the next newer version, which is most likely to have what a test uses, or else the newest. Redis and Valkey replace
-// each other, and so do MySQL and MariaDB.
+// nearest returns the newest server whose version begins with the version that an image asks for, such as 15.18 for 15.
+// If there is none, it returns the next newer version, which is most likely to have what a test uses, or else the
+// newest. Redis and Valkey replace each other, and so do MySQL and MariaDB.
 func nearest(candidates []*servers.Server, image dockerapi.Image) (_ *servers.Server, matches bool) {
 	own := slices.DeleteFunc(slices.Clone(candidates), func(p *servers.Server) bool {
 		return p.Name != image.Product.Name

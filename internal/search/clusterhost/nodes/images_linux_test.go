@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db"
 )
 
+// The tag of a Docker image, such as 15 in postgres:15, selects one of the installed versions of the server.
 func TestTheTagChoosesAmongInstalledVersions(t *testing.T) {
 	pg := &dockerapi.Product{Name: "PostgreSQL", Database: db.Of(control.Postgres)}
 	redis := &dockerapi.Product{Name: "Redis", Database: db.Of(control.Redis)}
@@ -25,7 +26,7 @@ func TestTheTagChoosesAmongInstalledVersions(t *testing.T) {
 	for _, c := range []struct {
 		product       *dockerapi.Product
 		version, want string
-		matches       bool
+		matches       bool // an installed server fits the image; if none does, a notice is expected
 	}{
 		{pg, "", "17.2", true},
 		{pg, "15", "15.18", true},

@@ -9,8 +9,8 @@ import (
 )
 
 // link connects the host with a node by two pipes. Each byte that the host sends lets the node run for a window, an
-// interval of virtual time. Each byte that the host receives says that the node has reached the end of its window. With
-// a socket, each read would wake the writer, too.
+// interval of virtual time. Each byte that the host receives says that the node has reached the end of its window.
+// Pipes are cheaper than a socket, on which each read would wake the writer, too.
 type link struct {
 	to, from int         // the host's ends of the pipes; to is -1 once it is closed
 	others   [2]*os.File // the node's ends: it reads the first, and writes the second
@@ -29,18 +29,19 @@ func newLink() (*link, error) {
 	return &link{to: to[1], from: from[0], others: others}, nil
 }
 
-// run lets the node run. A node that has ended does not matter: wait notices it.
+// run lets the node run for one window. The write fails if the node has ended; that error is ignored, because wait
+// notices the end.
 func (l *link) run() {
 	signal := [1]byte{1}
 	_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(l.to), uintptr(unsafe.Pointer(&signal)), 1)
 	l.running = true
 }
 
-// wait returns when the node has reached the end of its window, and false if it has ended instead.
+// wait returns true when the node has reached the end of its window, and false if the node has ended instead.
 //
-// Most windows take microseconds. So this goroutine first waits in raw system calls, which keep its P: handing the P
-// to another thread and back would cost more than the window. That wait is bounded, and a signal ends it, so that a
-// garbage collection or another goroutine is not held up.
+// Most windows take microseconds. So this goroutine first waits in raw system calls, which keep its P (its processor in
+// Go's scheduler): handing the P to another thread and back would cost more than the window. That wait is bounded, and
+// a signal ends it, so that a garbage collection or another goroutine is not held up.
 func (l *link) wait() bool {
 	var signal [1]byte
 	if l.running {
@@ -60,7 +61,7 @@ func (l *link) wait() bool {
 	}
 }
 
-// stop makes the node exit where it waits.
+// stop closes the pipe to the node, which then exits as soon as it waits for its next window.
 func (l *link) stop() {
 	if l.to >= 0 {
 		_ = unix.Close(l.to)

@@ -9,8 +9,8 @@ import (
 )
 
 // Servers that repeat one exchange without a pause make virtual time expensive: a workload would spend a minute of CPU
-// time waiting for their recovery. Runs with holds reach such a livelock more often, so they end as soon as it is
-// detected.
+// time waiting for their recovery. Runs with holds (goroutines that stand still while a fault begins) reach such a
+// livelock more often, so they end as soon as it is detected.
 
 const (
 	livelockSeconds = 5   // Servers are in a livelock after this many busy seconds in a row.

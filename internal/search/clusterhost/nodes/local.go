@@ -20,12 +20,12 @@ type LocalServer struct {
 	Name     string // the name of the server's node
 	Kind     control.GuestKind
 	Port     int
-	Logins   []dbwire.Login // of PostgreSQL or MySQL
+	Logins   []dbwire.Login // the accounts, if the server is PostgreSQL or MySQL
 	Password string         // the password that Redis requires, or empty
 	File     string         // the file of SQLite; empty if the user has named none
 }
 
-// IsSQLite reports whether the server only stands for a file of a Service.
+// IsSQLite reports whether s is no real server, but stands for the SQLite file of a Service.
 func (s LocalServer) IsSQLite() bool { return s.Kind == control.SQLite }
 
 // forwarded returns the entry that forwards the server's port of localhost to its node.
@@ -51,24 +51,24 @@ type Setup struct {
 // Local has servers with the data from which each run starts. PrepareLocal returns it.
 type Local struct {
 	Versions []string // of each server: "PostgreSQL 15.18"
-	Docker   string   // Docker lists the servers that stand in for images. It is empty without Docker.
-	// Occupied is a port of the servers on which a real program of this machine listens, or 0. Tests may then start no
-	// processes, because these would reach the real program.
+	Docker   string   // the installed servers that stand in for Docker images; empty without Docker
+	// Occupied is one of the servers' ports, if a real program on the user's computer listens on it, or else 0. Tests
+	// may then start no processes, because these would reach the real program.
 	Occupied int
 
 	servers     []LocalServer
 	snapshots   map[string]*snapshot // by node
 	images      *images              // nil without Docker
 	sqliteFiles []File               // the database with which a Service starts
-	// root is the folder of the machine that a Service sees as /, and workingFolder is the path from there to where it
-	// starts. Both are empty unless its database lies above the working folder.
+	// root is the real folder that a Service sees as /, and workingFolder is the path from root to its working
+	// directory. Both are empty unless its SQLite file lies above the working directory.
 	root, workingFolder string
 }
 
 // LocalRun gives a Run local servers.
 type LocalRun struct {
 	*Local
-	Faults []string // the kinds that are injected while the test runs, not its TestMain
+	Faults []string // the kinds of faults that are injected during the test, but not during its TestMain
 	// Service is set if the servers are on the localhost of the programs that the test starts, and not on the test's
 	// own localhost. The test then starts the servers by their names.
 	Service *Service
@@ -78,8 +78,8 @@ type LocalRun struct {
 	Refused []Refusal
 	Exits   []string
 
-	began, ended int64 // see shm.Local
-	testRuns     bool
+	began, ended int64 // when the test began and ended, as last read from shm.Local
+	testRuns     bool  // the test has begun and not ended
 }
 
 // Service describes the surroundings of the programs that windtunnel races starts.
@@ -104,8 +104,7 @@ type File struct {
 	IsFolder bool
 }
 
-// rootOr returns the folder of the machine that an installed program sees as /. That is usual, unless Local.root is
-// set.
+// rootOr returns the real folder that an installed program sees as /: Local.root if it is set, or else the argument.
 func (l *LocalRun) rootOr(usual string) string {
 	if l == nil {
 		return usual
@@ -167,7 +166,7 @@ func (l *LocalRun) database(node string) string {
 	return ""
 }
 
-// The latency to a local server is the latency of loopback on a busy machine: tests were written for it.
+// The range of the latency to a local server. It is like loopback on a busy machine, which is what tests expect.
 const (
 	localMinimum = 50 * time.Microsecond
 	localMaximum = 350 * time.Microsecond

@@ -15,7 +15,8 @@ type snapshot = guest.Snapshot
 // RunSetupIfAsked does not return if this process was started to run a setup command; see servers.RunSetupIfAsked.
 func RunSetupIfAsked() { servers.RunSetupIfAsked() }
 
-// PrepareLocal finds the installed servers, creates their logins, and runs the setup command.
+// PrepareLocal prepares the local servers: the databases that the code under test expects on localhost. It finds the
+// installed servers, creates their logins, and runs the setup command.
 func PrepareLocal(ctx context.Context, wanted []LocalServer, docker bool, setup Setup) (*Local, error) {
 	l := &Local{servers: wanted, snapshots: map[string]*snapshot{}}
 	var all []*servers.SetupServer
@@ -75,7 +76,8 @@ func (c *cluster) startLocal(s LocalServer) error {
 	return nil
 }
 
-// folderOf returns the folder in which a server starts. A local server gets its prepared snapshot in place of usual.
+// folderOf returns the folder in which a server starts. usual is the server's default snapshot of initial files; a
+// local server gets the snapshot from PrepareLocal instead.
 func (gs *guests) folderOf(n *node, usual *snapshot) (*guest.Folder, error) {
 	switch {
 	case n.guest != nil: // An earlier server has left its files.

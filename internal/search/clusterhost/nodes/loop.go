@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// loop is the event loop of a run. It advances the clock, and decides whether an event or which nodes run next.
+// loop is the event loop of a cluster's run. It advances the clock, and decides what runs next: an event of the host,
+// or some of the nodes.
 type loop struct {
 	run       *Run
 	clock     *eventqueue.Queue
@@ -18,7 +19,7 @@ type loop struct {
 	outcome   *outcome
 	affinity  *affinity
 	runWindow func(...*node) // runs each node up to node.until
-	silence   silence
+	silence   silence        // tracks a test that has shown no activity for a long time
 }
 
 // play runs the nodes until the test or the run ends.
@@ -104,7 +105,8 @@ func (l *loop) nextStep() {
 
 // window runs the nodes with conservative lookahead: each runs until the earliest moment at which a message of another
 // node could arrive. A message takes at least the latency, so a response to the node's own message takes twice as long.
-// No node runs beyond the next event of the host.
+// first and second are the two earliest times at which a node is due. No node runs beyond next, the time of the host's
+// next event.
 func (l *loop) window(first, second, next int64) {
 	latency := int64(l.net.MinLatency)
 	var running []*node

@@ -8,7 +8,7 @@ import (
 
 type frame = network.Frame
 
-// memory is shared with the process of a node.
+// memory is the memory that the host shares with the process of a node.
 type memory struct{ *memfile.Shared[shm.Node] }
 
 func newMemory() (memory, error) {

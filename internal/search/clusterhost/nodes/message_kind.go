@@ -13,21 +13,22 @@ import (
 )
 
 // A messageKind is what similar messages have in common, without their ids and values: "GET /orders/*". It is part of
-// the keys of choices, so after a change, stored failure files would lose the faults that follow a certain message.
+// the keys of choices. Do not change how kinds are derived: stored failure files would lose the faults that follow a
+// certain message.
 type messageKind string
 
 const (
-	maxKindsOfLink = 32  // further kinds from one node to another are "other data": they may be random
+	maxKindsOfLink = 32  // further kinds from one node to another count as "other data": they may be random
 	maxKindBytes   = 256 // how many bytes of a message are looked at
 	maxKindWord    = 24  // bytes of a word
 	maxKindPath    = 3   // elements of a URL's path
 )
 
-// messageKinds is what is known of the messages of a run.
+// messageKinds is the state for classifying the messages of a run.
 type messageKinds struct {
-	ofLink   map[[2]*node][]messageKind
-	requests map[uint64]messageKind // what the client of each connection has sent last
-	latest   map[uint64][]byte      // the beginning of that request, if it was for an installed server
+	ofLink   map[[2]*node][]messageKind // the kinds seen so far, by sender and receiver
+	requests map[uint64]messageKind     // what the client of each connection has sent last
+	latest   map[uint64][]byte          // the beginning of that request, if it was for an installed server
 }
 
 // classify returns the kind of a frame with data. The kind of a reply names the request.

@@ -9,10 +9,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// nameService knows the names that do not have the address of shm.AddressOf. Each process has a copy of its records.
+// nameService is the simulated DNS. A name normally resolves to the address that shm.AddressOf computes from it;
+// nameService knows the exceptions. Each node's process has a copy of its records.
 type nameService struct {
-	aliases map[string][]string // the names of the nodes to which a name leads
-	moves   uint64              // the number of addresses that were given to vanished machines
+	aliases map[string][]string // by name: the nodes to whose addresses the name resolves
+	moves   uint64              // the number of new addresses that cluster.vanish has given to machines
 }
 
 // nextAddress returns an address of 10.255.0.0/16, a range that shm.AddressOf never uses.
@@ -36,6 +37,8 @@ func (s *nameService) setAddresses(name string, nodes []string) error {
 	return nil
 }
 
+// nameRecords returns the records of the nodes that have moved to another address, and of the aliases. A record
+// identifies its name by shm.AddressOf(name).
 func (r *roster) nameRecords() (records []shm.NameRecord) {
 	for _, n := range r.nodes {
 		if first := shm.AddressOf(n.Name); n.Address != first && len(r.names.aliases[n.Name]) == 0 {
@@ -60,7 +63,7 @@ func (r *roster) isDead(address uint64) bool {
 	return n != nil && n.Address != address || address&^255 == shm.DeadAddresses
 }
 
-// publishNames is called after each change of what a look-up returns.
+// publishNames copies the name records to all running nodes. It is called after each change of what a look-up returns.
 func (c *cluster) publishNames() {
 	for _, n := range c.roster.nodes {
 		if n.process != nil {
@@ -69,6 +72,7 @@ func (c *cluster) publishNames() {
 	}
 }
 
+// shareNames writes the name records and a node's look-up faults to the memory that the node shares with the host.
 func (c *cluster) shareNames(n *node, m memory) {
 	names, records := &m.Value.Names, c.roster.nameRecords()
 	if len(records) > shm.MaxNameRecords {

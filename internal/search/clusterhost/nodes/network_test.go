@@ -32,6 +32,7 @@ func idleCluster(run Run, servers ...*node) *rig {
 	return c
 }
 
+// rig is a test fixture: a cluster with the loop and the controller of its host.
 type rig struct {
 	*cluster
 	loop       *loop
@@ -43,7 +44,7 @@ func threeServers(chooser choice.Chooser) (c *rig, a, b *node) {
 	return c, c.roster.named("a"), c.roster.named("b")
 }
 
-// advance does what the host has planned until a time since the run began.
+// advance runs the host's scheduled events up to a virtual time, which counts from the beginning of the run.
 func advance(c *rig, until time.Duration) {
 	for c.clock.Next() <= epoch+int64(until) {
 		c.clock.RunNext()
@@ -71,6 +72,7 @@ func blocked(c *rig) string {
 	return strings.Join(links, " ")
 }
 
+// do makes a request to the host, as a test would, and requires that it succeeds.
 func do(t *testing.T, c *rig, r control.Request) control.Reply {
 	t.Helper()
 	reply, err := c.controller.act(r)
@@ -78,6 +80,7 @@ func do(t *testing.T, c *rig, r control.Request) control.Reply {
 	return reply
 }
 
+// splitOf returns the request for a partition. side has the names of the nodes on one side, separated by spaces.
 func splitOf(side string, links control.Links) control.Request {
 	return control.Request{Action: control.Split, Nodes: strings.Fields(side), Split: links}
 }
@@ -141,7 +144,7 @@ func TestPacketLossDropsDatagramsAndDelaysConnections(t *testing.T) {
 	require.Greater(t, a.Pending[99].At, c.clock.Now+int64(network.RetransmitDelay))
 }
 
-func TestTheBusiestServerIsTheLatestLeader(t *testing.T) {
+func TestBusiestNamesTheServerWithTheMostRecentTraffic(t *testing.T) {
 	c, a, b := threeServers(choice.NewSeeded(1))
 	lead := func(leader *node, seconds int) {
 		for range 10 * seconds {
@@ -157,7 +160,8 @@ func TestTheBusiestServerIsTheLatestLeader(t *testing.T) {
 	lead(a, 2)
 }
 
-// firstPartition returns a cluster during its first partition, which lasts 12.8 s. answers sets the other choices.
+// firstPartition returns a cluster during its first partition, which lasts 12.8 s. answers sets the other choices of
+// that partition, by their names.
 func firstPartition(t *testing.T, answers map[string]int) *rig {
 	all := map[string]int{"fault disturb/partition/episode 0": 1, "fault disturb/partition/length 0": lengths - 1}
 	for what, answer := range answers {
@@ -225,7 +229,7 @@ func TestAGoroutineThatAwaitsAStoppedNodeIsNoLeak(t *testing.T) {
 	}
 	for name, row := range map[string]struct {
 		steps  []step
-		awaits bool
+		awaits bool // whether the client is left waiting for the server
 	}{
 		"a dial":                 {[]step{dial}, true},
 		"an idle connection":     {[]step{dial, accept}, false},
@@ -283,8 +287,8 @@ func TestASilentConnectionBreaksByItsTimeouts(t *testing.T) {
 	for name, row := range map[string]struct {
 		timeouts shm.Timeouts
 		fault    func(c *rig, a, b *node)
-		kind     uint64
-		seconds  time.Duration
+		kind     uint64        // the frame by which a learns that the connection is broken; 0: none
+		seconds  time.Duration // when that frame arrives
 	}{
 		"keep-alive":              {probes, split, shm.FrameTimedOut, 180},
 		"no keep-alive":           {shm.Timeouts{Idle: 15}, split, 0, 0},

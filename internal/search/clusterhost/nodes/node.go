@@ -31,7 +31,7 @@ type node struct {
 	shutdown   *shutdown      // shutdown is set while a graceful restart waits for the program to exit.
 	diskFaults diskFaults
 	guest      *guestNode  // guest is nil unless the node has the files of an installed server.
-	sqlite     *sqliteNode // sqlite is nil unless the node stands for the file of a service.
+	sqlite     *sqliteNode // sqlite is nil unless the node represents a service's SQLite file.
 	container  *container  // container is nil unless the test has started the node through Docker.
 
 	outputBegins   int64         // outputBegins is the offset of the output of the latest process.
@@ -42,16 +42,18 @@ type node struct {
 	process *process        // process is nil while no program runs.
 	result  *overlay.Result // result is set when the latest process has ended.
 	code    int             // code is the exit code of that process.
-	frozen  bool            // frozen says that the test has paused its container, whatever faults do.
+	frozen  bool            // frozen says that the test has paused its container, apart from any fault.
 	ending  bool            // ending says that the exit of the process is expected.
-	excused bool            // excused says that ending is set only because of a signal such as SIGHUP.
-	skew    int64
+	// Excused says that the exit is expected only because the process has got a signal that does not ask it to stop,
+	// such as SIGHUP.
+	excused bool
+	skew    int64  // skew is the offset of its wall clock, in nanoseconds.
 	life    uint64 // life is the number of its latest process, among the processes of all nodes of its name.
-	down    bool   // down says that the trace has the end of that process.
+	down    bool   // down says that the end of that process is recorded in the trace.
 	traffic traffic
 
-	resolver     shm.Resolver    // resolver is what the test has set.
-	lookupFaults []*shm.Resolver // lookupFaults are the episodes in progress.
+	resolver     shm.Resolver    // resolver is the DNS behavior that the test has set.
+	lookupFaults []*shm.Resolver // lookupFaults are the DNS faults in progress.
 	pastLookups  uint64          // pastLookups counts the look-ups of its processes that have ended.
 
 	powerFault *overlay.Fault // powerFault is the episode in which the disk may end the process.
@@ -61,10 +63,10 @@ type node struct {
 
 	faultyUntil int64 // faultyUntil is when the node stops counting towards a faultLimit.
 
-	next    int64 // next is when the node next runs if nobody sends it anything.
-	until   int64 // until is the end of the window that is about to begin.
-	resumed int64 // resumed is the end of its latest pause. Its clock is never earlier.
-	waiting []func(control.Reply)
+	next    int64                 // next is when the node next runs if nobody sends it anything.
+	until   int64                 // until is the end of the window that is about to begin.
+	resumed int64                 // resumed is the end of its latest pause. Its clock is never earlier.
+	waiting []func(control.Reply) // waiting has the callbacks of the requests that wait for its exit.
 }
 
 func newNode(name string) *node {
@@ -82,7 +84,7 @@ type process struct {
 	command     *exec.Cmd // command may be read by other goroutines once the process has ended.
 	started     atomic.Pointer[os.Process]
 	guestLeader atomic.Int64 // the process group of an installed program, for which started is nil
-	began       int64
+	began       int64        // the virtual time of its start
 	ended       chan struct{}
 	result      overlay.Result
 	err         error

@@ -27,9 +27,9 @@ func (c *cluster) beginOutput(n *node) {
 	n.outputBegins, n.outputRecorded, n.woke = size, size, c.clock.Now
 }
 
-// recordOutput adds the lines that a node has printed since it last waited for the host to the trace. An unfinished
-// line waits until the process has ended. It skips a reference cluster, which runs only for a comparison, because
-// readers would mistake its output for the output of the failing cluster.
+// recordOutput adds to the trace the lines that a node has printed since it last waited for the host. An unfinished
+// line is added only when the process has ended. recordOutput skips a reference cluster, which runs only for a
+// comparison, because readers would mistake its output for the output of the failing cluster.
 func (c *cluster) recordOutput(n *node, ended bool) {
 	if c.record == nil || n.output == nil || c.reference {
 		return

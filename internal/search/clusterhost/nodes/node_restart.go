@@ -68,7 +68,7 @@ func (c *cluster) restartAfter(n *node, delay time.Duration) {
 // ended, so a program that cannot start at all still fails the run.
 type supervisor struct {
 	restartPolicy
-	until int64 // until is when the faults ended: never while they last, and 0 in other runs.
+	until int64 // when the faults ended; the maximum while they last, 0 if no fault disturbed the first start
 }
 
 // covers reports whether a process that began at a moment is restarted if it exits.

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// The highest byte of a goroutine's ID is the tag of its process.
 func TestAProcessIsGivenOnlyItsOwnDelays(t *testing.T) {
 	all := []overlay.Delay{{Goroutine: 0x01000007}, {Goroutine: 0xff000001}, {Goroutine: 0x01ffffff, Point: 2}}
 	require.Equal(t, []overlay.Delay{all[0], all[2]}, tagged(all, 1))
@@ -16,6 +17,7 @@ func TestAProcessIsGivenOnlyItsOwnDelays(t *testing.T) {
 	require.Empty(t, tagged(all, 2))
 }
 
+// isServerTraffic is true only between two servers of the same database system, as in replication.
 func TestIsServerTrafficOnlyBetweenServersOfOneDatabase(t *testing.T) {
 	installed := func(kind control.GuestKind, program string) *node {
 		return &node{program: control.Request{Guest: &control.Guest{Kind: kind}, Program: program}}

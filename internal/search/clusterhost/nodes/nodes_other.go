@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
+// Clusters run only on Linux. The stubs in this file let the package compile on other systems; the files for Linux
+// document the real declarations.
 var errNoLinux = errors.New("clusters need Linux")
 
 type link struct{ others [2]*os.File }

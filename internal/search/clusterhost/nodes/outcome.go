@@ -15,9 +15,9 @@ import (
 
 // outcome collects what the result of a run is made of, and the reasons to end it early.
 type outcome struct {
-	record     *record
+	record     *record       // the events of the run for its timeline; nil unless details are wanted
 	deadline   time.Time     // in real time
-	cpuLimit   time.Duration // the Timeout of a test with IgnoresLoad, or 0
+	cpuLimit   time.Duration // the test's Timeout, if that leaves out waits for a busy machine; else 0
 	extensions int           // how often deadline was extended because the machine is busy
 	timedOut   bool
 	err        error
@@ -27,7 +27,7 @@ type outcome struct {
 	results    []overlay.Result // the results of all processes, in the order in which they ended
 	asserted   []overlay.Assertion
 	faults     []*overlay.Fault
-	sought     []int           // see overlay.Result; only the programs of a Service count
+	sought     []int           // ports of localhost at which the programs of a Service have found no server
 	entries    []records.Entry // what the host adds to the records of the test
 }
 
@@ -38,7 +38,8 @@ func (o *outcome) fail(err error) {
 	}
 }
 
-// extendDeadline adds the real time since a moment to the time limit. It is for work whose result later runs reuse.
+// extendDeadline adds the real time that has passed since the given time to the time limit. It is for work whose result
+// later runs reuse.
 func (o *outcome) extendDeadline(since time.Time) { o.deadline = o.deadline.Add(time.Since(since)) }
 
 // addChosenFault adds the fault that the latest choice has made.
@@ -104,8 +105,9 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 	return all
 }
 
-// addLearned merges the visits and the coverage of one process into all. It offsets the addresses of the visited
-// objects, so that objects of different processes are never confused.
+// addLearned merges the coverage and the visits of one process into all. A visit is a point that a goroutine has
+// passed, with the object that it used there. addLearned offsets the addresses of these objects, so that objects of
+// different processes are never confused.
 func addLearned(all *overlay.Result, r overlay.Result) {
 	process := uint64(len(all.Visits)+1) << 40
 	for _, v := range r.Visits[:min(len(r.Visits), 2*shm.MaxVisits-len(all.Visits))] {

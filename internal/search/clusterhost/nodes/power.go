@@ -12,16 +12,18 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// The moments at which schedulePowerCut may let the power fail. Their numbers are in failure files.
+// The moments at which schedulePowerCut may let the power fail. Failure files store these numbers, so they must not
+// change.
 const (
-	powerRemains = iota
+	powerRemains = iota // The power does not fail.
 	powerFailsAtOperation
 	powerFailsAtSync    // The sync has no effect.
 	powerFailsAfterSync // The sync has returned an error.
-	powerFailsAtEnd
+	powerFailsAtEnd     // The power fails when the program ends.
 )
 
-// powerCutLabel follows the name of a node in the labels of the choices of schedulePowerCut. Failure files have it.
+// powerCutLabel follows the name of a node in the labels of the choices of schedulePowerCut. Failure files store these
+// labels, so it must not change.
 const powerCutLabel = "doom/"
 
 // schedulePowerCut lets the run decide when the power of a node fails before its program first ends, and whether one of
@@ -97,7 +99,8 @@ func (in *injector) noteLosses(n *node, lost nodedisk.Lost) {
 		what := name + " was changed by C code or another program, and is kept as it is"
 		fault.Lost = append(fault.Lost, overlay.Loss{What: what})
 	}
-	// The files of a database are large, and no program of the test can be started on them.
+	// Copy the disk for the user, if the run asks for that. The disk of a SQL database is left out: its files are
+	// large, and no program of the test can be started on them.
 	if in.run.Keep != "" && !n.database().SQL {
 		in.outcome.fail(keep(n.disk, filepath.Join(in.run.Keep, in.choices.label(n.Name))))
 	}

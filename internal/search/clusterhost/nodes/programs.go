@@ -22,16 +22,16 @@ import (
 type Programs struct {
 	Overlay overlay.Overlay
 	Folder  string   // for the binaries
-	Cache   string   // see binaries.Restore
+	Cache   string   // the folder in which binaries are cached; "" for no cache
 	Flags   []string // of go build: -race, -tags and so on
-	SQLite  bool     // The programs get the hook of package sqlhook.
+	SQLite  bool     // Build with package sqlhook, so that the programs report their SQLite statements.
 	// Building is called before a program is built, and returns a function that is called with the result. It may be
 	// nil.
 	Building func(program string) (done func(error))
 
 	mu        sync.Mutex
-	built     map[[2]string]*build
-	installed map[[2]string]bool // installed has the results of isInstalled.
+	built     map[[2]string]*build // built is keyed by folder and program, as is installed.
+	installed map[[2]string]bool   // installed has the results of isInstalled.
 	took      time.Duration
 	errs      []error
 	modules   map[string]string // modules has the results of moduleOf.
@@ -84,7 +84,7 @@ func (p *Programs) isInstalled(ctx context.Context, folder, program string) bool
 	installed = isInstalledProgram(program, folder)
 	if installed && !strings.Contains(program, "/") {
 		name, _ := p.Overlay.Command(ctx, folder, "list", "-find", "-f", "{{.Name}}", "--", program).Output()
-		installed = string(name) != "main\n" // A module may have the same name.
+		installed = string(name) != "main\n" // A Go main package of the same name takes precedence.
 	}
 	if p.installed == nil {
 		p.installed = map[[2]string]bool{}

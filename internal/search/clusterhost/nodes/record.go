@@ -30,12 +30,12 @@ type record struct {
 	latest   map[*network.Endpoint]int64 // latest is when each node last sent or received.
 
 	end         int64 // end is when the test ended, or 0.
-	eventsAtEnd int
+	eventsAtEnd int   // the length of events when the test ended
 }
 
-// window is an interval of virtual time in which a node ran, with its step of the run.
+// window is an interval of virtual time in which a node ran.
 type window struct {
-	step        uint64
+	step        uint64 // the step of the host's event queue at which the node ran
 	from, until time.Duration
 }
 
@@ -54,7 +54,7 @@ func stepAt(windows []window, at time.Duration) uint64 {
 	return windows[next].step
 }
 
-// world is the lane of the trace for events that belong to no single node.
+// world is the lane (the column of the timeline) for events that belong to no single node.
 const world = "world"
 
 func sinceEpoch(t int64) time.Duration { return time.Duration(t - epoch) }
@@ -68,7 +68,7 @@ func (r *record) add(at int64, lane string, kind trace.Kind, cause uint64, text 
 	return id
 }
 
-// sent records that a frame leaves a node, and returns the ID of the event.
+// sent records that a frame, such as a packet, leaves a node, and returns the ID of the event.
 func (r *record) sent(from, to *network.Endpoint, f frame) uint64 {
 	if r == nil || f.Kind == shm.FrameTaken {
 		return 0
@@ -77,7 +77,7 @@ func (r *record) sent(from, to *network.Endpoint, f frame) uint64 {
 	return r.add(f.At, from.Name, trace.Send, 0, eventtext.Message(from.Name, to.Name, f.Text()))
 }
 
-// granted records that a node runs until a moment, and receives the frames that arrive before it.
+// granted records that the host lets a node run until a time, and hands it the frames that arrive before that time.
 func (r *record) granted(n *node, frames []frame, until int64) {
 	if r == nil {
 		return
@@ -144,13 +144,14 @@ func (r *record) finished() {
 	}
 }
 
+// continued undoes finished when another subtest begins.
 func (r *record) continued() {
 	if r != nil {
 		r.end = 0
 	}
 }
 
-// requested records what a test has asked for, unless another event shows it.
+// requested records an action that a test has requested from the host, unless another event shows that action.
 func (r *record) requested(request control.Request) {
 	if r == nil {
 		return

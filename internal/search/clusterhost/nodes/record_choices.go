@@ -37,7 +37,8 @@ func (r recordedChooser) Choose(question choice.Choice) int {
 	return answer
 }
 
-// describe returns what a choice affects, and how.
+// describe returns what a choice affects, as a lane (a column of the timeline), and a text that says how. The lane
+// world is for choices that belong to no single node.
 func (r *record) describe(question choice.Choice, answer int) (lane, text string) {
 	label := question.Stream.Label()
 	subject, rest, _ := strings.Cut(label, "/")
@@ -70,7 +71,7 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 	return world, "a fault is drawn that does not begin" // addFaults describes the faults that do begin.
 }
 
-// chose records that the latest choice has made a fault.
+// chose records that the latest choice has caused a fault.
 func (r *record) chose(fault *overlay.Fault) {
 	if r != nil {
 		made := &r.choices[len(r.choices)-1]
@@ -82,7 +83,7 @@ func (r *record) chose(fault *overlay.Fault) {
 type drawnEpisode struct {
 	*episode
 	choices []int // choices are indexes of record.choices.
-	calm    int64 // calm is when the test ended all faults, or 0.
+	calm    int64 // the time at which the test ended all faults, or 0
 }
 
 // drawn records an episode with the choices that have made it: the fault choices of the current step whose labels begin
@@ -106,7 +107,7 @@ var momentaryKinds = []string{
 	sim.FaultVanish.String(),
 }
 
-// addFaults records the faults when the run has ended: only then it is known where the power has failed.
+// addFaults records the faults when the run has ended: only then is it known at which operation the power failed.
 func (r *record) addFaults(faults []*overlay.Fault) {
 	for _, fault := range faults {
 		if fault.Text == "" { // The fault has hit no running program.
@@ -138,7 +139,8 @@ func (r *record) addFaults(faults []*overlay.Fault) {
 	}
 }
 
-// faultText returns what a fault does. The report of the failure has the line of the program.
+// faultText returns what a fault does. For a fault at a disk operation, it omits the source line, which the report of
+// the failure shows.
 func faultText(fault *overlay.Fault) string {
 	switch {
 	case len(fault.Stack) == 0:

@@ -8,7 +8,7 @@ import (
 )
 
 func TestStepAtReturnsTheStepNearestToATime(t *testing.T) {
-	windows := []window{{3, 10, 20}, {70, 1000, 1010}}
+	windows := []window{{3, 10, 20}, {70, 1000, 1010}} // each is a step, and the times at which it begins and ends
 	for at, want := range map[time.Duration]uint64{0: 3, 15: 3, 22: 3, 998: 70, 1005: 70, 1012: 70} {
 		require.Equal(t, want, stepAt(windows, at), at)
 	}

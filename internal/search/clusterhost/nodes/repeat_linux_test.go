@@ -18,6 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+// All runs of an example's cluster test with one seed must have the same trace hash.
 func TestOneSeedRepeatsTheExamples(t *testing.T) {
 	need.Full(t)
 	t.Run("raft", func(t *testing.T) { requireOneHash(t, built(t, raft, "TestEntriesAreKept"), 3, 1000) })
@@ -41,8 +42,9 @@ func TestOneSeedRepeatsAnyCluster(t *testing.T) {
 	requireOneHash(t, built(t, args[0], args[1]), 3, runs)
 }
 
-// requireOneHash repeats one seed, with its faults and delays. Half of the runs are on another kind of file system, if
-// there is one. On each file system, half of the runs run concurrently, more of them than there are CPUs.
+// requireOneHash repeats one seed, with its faults and delays, and requires the same trace hash from all runs. Half of
+// the runs are on another kind of file system, if there is one. On each file system, half of the runs run concurrently,
+// more of them than there are CPUs.
 func requireOneHash(t *testing.T, run Run, seed uint64, runs int) {
 	const inMemory = "/dev/shm"
 	run.Test.Seed, run.Test.DelaySeed = seed, seed

@@ -23,11 +23,11 @@ import (
 // ordinaryUser is neither root nor nobody. initdb requires an account, and distributions have an account with this ID.
 const ordinaryUser = 1
 
-// repetition is what the runs of one test in one place have given.
+// repetition is the result of repeating one seed of a test, as one user and in one folder.
 type repetition struct {
 	Seed   uint64
-	Hashes map[uint64]int
-	CPU    time.Duration // CPU is the CPU time of one run, with all its processes.
+	Hashes map[uint64]int // the number of runs with each trace hash
+	CPU    time.Duration  // CPU is the CPU time of one run, with all its processes.
 }
 
 // runsPerPlace is how often each user repeats a seed in each folder.

@@ -30,7 +30,7 @@ func isReplyKind(kind string) bool {
 }
 
 // impliesReplies reports whether cuts, slow links and pauses also hit single replies. They do for installed servers and
-// the built-in workloads of sim/cluster. Other tests may rely on the narrower bounds of those kinds.
+// the built-in workloads of sim/cluster. Other tests may rely on these faults doing no more than they have asked for.
 func (in *injector) impliesReplies() bool {
 	hasGuest := slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.guest != nil })
 	return in.disturbed.ofWorkload || hasGuest || in.run.hasSecondModel()
@@ -48,8 +48,8 @@ func (in *injector) enablingKind(kind string) string {
 	return ""
 }
 
-// replyFaults stands between the nodes and the network, and injects the faults that hit replies. Connections are given
-// by their numbers.
+// replyFaults stands between the nodes and the network, and injects the faults that hit replies. Maps with a uint64 key
+// are indexed by the number of a connection.
 type replyFaults struct {
 	clock    *eventqueue.Queue
 	net      *network.Network
@@ -60,7 +60,7 @@ type replyFaults struct {
 	stalls   map[uint64]*stall
 	lost     map[uint64]*node      // lost has the clients that were told that their connection has ended.
 	names    map[[2]*node][]string // names has the kinds of replies from one node to another.
-	all      []*overlay.Fault
+	all      []*overlay.Fault      // the reply faults that were injected since the last reset
 }
 
 // reset forgets all connections and faults.
@@ -73,7 +73,7 @@ func (rf *replyFaults) reset() {
 type stall struct {
 	server, client *node
 	held           []frame
-	// sentAgain is called when the client sends data at a moment. It may be nil.
+	// sentAgain is called with the time at which the client sends more data. It may be nil.
 	sentAgain func(at int64)
 }
 
@@ -90,8 +90,8 @@ type reply struct {
 const (
 	lostByReset = iota + 1
 	lostByEOF
-	lostAfterStart
-	lostBeforeEnd
+	lostAfterStart // the first few bytes arrive
+	lostBeforeEnd  // all but the last byte arrive
 )
 
 // replyDelays are the lengths of stalls and pauses. They reach beyond the usual timeouts and leases.
@@ -303,7 +303,7 @@ func (rf *replyFaults) addReplyFault(kind string, n *node, at int64, text string
 	return fault
 }
 
-// endAt plans the end of a fault. It returns a function that ends it sooner; undo is called only once.
+// endAt schedules the end of a fault. It returns a function that ends the fault sooner; undo is called only once.
 func (rf *replyFaults) endAt(fault *overlay.Fault, at int64, undo func()) (end func()) {
 	inProgress := rf.injector.disturbed.undo
 	inProgress[fault] = func() {
@@ -327,7 +327,7 @@ func (rf *replyFaults) endAll() {
 
 func (r reply) String() string { return fmt.Sprintf("reply to %s of %s", r.name, r.client.Name) }
 
-// loseReply ends a connection in place of a reply, or of its rest.
+// loseReply ends a connection, so that the client gets none of a reply, or only its first part.
 func (rf *replyFaults) loseReply(r reply, how int) {
 	const start = 3 // bytes: no message of PostgreSQL, Redis or HTTP is so short
 	end := frame{Kind: shm.FrameEnd, At: r.At, Conn: r.Conn, Peer: r.Peer}
@@ -382,8 +382,8 @@ func (rf *replyFaults) endStall(r reply, s *stall) {
 	}
 }
 
-// powerOff turns a machine off. On a realistic network, its stalled replies are lost too. A client repeats an
-// unanswered dial there, and its runtime would block if it got responses from both before and after the restart.
+// powerOff turns a node off. On a realistic network, its stalled replies are lost too. There a client repeats an
+// unanswered dial, and its runtime would block if it got responses from both before and after the restart.
 func (rf *replyFaults) powerOff(n *node) {
 	for _, s := range rf.stalls {
 		if s.server == n && rf.net.Realistic {
@@ -393,8 +393,10 @@ func (rf *replyFaults) powerOff(n *node) {
 	rf.net.PowerOff(n.Endpoint)
 }
 
-// pauseReader stops the goroutine that reads a reply, when it has read it. Unlike a stall, that makes no read time out.
+// pauseReader pauses the goroutine that reads a reply, just after the read. Unlike a stall, a pause makes no read time
+// out.
 func (rf *replyFaults) pauseReader(r reply, length time.Duration) {
+	// the pause must not reach a later process of the client
 	life := r.client.process
 	tell := func(at int64, paused uint64) {
 		if r.client.process == life && life != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// firstOf answers the first question of each stream whose label contains a given text, and picks the default for all
-// other questions.
+// firstOf is a choice.Chooser. It gives answer for the first choice of each stream whose label contains label, and the
+// default for all other choices.
 type firstOf struct {
 	label  string
 	answer int
@@ -68,12 +68,13 @@ func received(n *node, conn uint64) string {
 }
 
 func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
+	// whole is a reply without a fault, and post is in the label of the choices about the POST's reply.
 	const whole, post = "accept first second close", "a>test POST /pay/*/"
 	for _, row := range []struct {
 		kind     string
 		chooser  firstOf
 		want     string
-		wantCalm string // the result if the faults or the test end after a second
+		wantCalm string // the result if fault injection or the test ends after a second; empty: not checked
 	}{
 		{lostReply, firstOf{post, 0}, whole, ""},
 		{lostReply, firstOf{post, lostByReset}, "accept reset", ""},
@@ -105,7 +106,7 @@ func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
 	}
 }
 
-func TestAStallMayEndWhenItsClientSendsAgain(t *testing.T) {
+func TestAStalledReplyMayContinueWhenItsClientSendsAgain(t *testing.T) {
 	c, server := exchange(t, stalledReply, firstOf{"a>test POST", untilSentAgain})
 	advance(c, 3*time.Second)
 	require.Equal(t, "accept", received(c.roster.test, 1))
@@ -153,7 +154,7 @@ func TestRepliesOfNodesNotChosenForFaultsHaveNoFaults(t *testing.T) {
 	}
 }
 
-func TestEpisodesHitRepliesOnlyForGuestsAndWorkloads(t *testing.T) {
+func TestGeneralFaultsHitSingleRepliesOnlyWithGuestsOrWorkloads(t *testing.T) {
 	for name, row := range map[string]struct {
 		action  control.Action
 		prepare func(*rig)
@@ -189,6 +190,7 @@ func TestRequestsOfAnyProtocolAreClassified(t *testing.T) {
 }
 
 func TestAnotherDelayMakesHandshakeStallsRarerExceptForRedis(t *testing.T) {
+	// Each server is mapped to the factor by which a stall is rarer while another reply is delayed.
 	for server, rarer := range map[control.GuestKind]uint64{control.Redis: 1, control.Postgres: whileDelayed} {
 		r := reply{frame: frame{Kind: shm.FrameData}, server: &node{}, class: dbwire.Handshake}
 		r.server.program.Guest = &control.Guest{Kind: server}

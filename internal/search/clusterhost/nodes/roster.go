@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// roster lists the nodes of a cluster, and has the phase of its test.
+// roster lists the nodes of a cluster, and records whether its test has ended.
 type roster struct {
-	test      *node            // the first node
+	test      *node            // the first node, which runs the test itself
 	nodes     []*node          // in the order in which they were added
-	byAddress map[uint64]*node // also by the addresses that they had before they vanished
+	byAddress map[uint64]*node // includes the previous addresses of nodes that have vanished
 	names     nameService
 	finished  bool // whether the test has ended; its process may still run
 	muted     bool // whether reports leave out the traffic of guests, which then get no delays
@@ -43,7 +43,7 @@ func (r *roster) servers() []*node {
 
 func (n *node) isServer() bool { return n.hasProgram() && !n.program.Ends }
 
-// firstDue returns the two earliest moments at which something happens in a node.
+// firstDue returns the two earliest of the times at which the nodes next have something to do.
 func (r *roster) firstDue() (first, second int64) {
 	first, second = never, never
 	for _, n := range r.nodes {
@@ -60,10 +60,10 @@ func namesOf(nodes []*node) (names []string) {
 	return names
 }
 
-// traffic is a decaying count of frames, which halves each second.
+// traffic is a decaying count of network frames, which halves each second.
 type traffic struct {
 	weight uint64
-	second int64
+	second int64 // the second of virtual time at which weight was last updated
 }
 
 func (t traffic) at(now int64) uint64 { return t.weight >> max(now/int64(time.Second)-t.second, 0) }

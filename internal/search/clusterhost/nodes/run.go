@@ -25,7 +25,7 @@ type Run struct {
 	Test     overlay.Run    // Test is the process of the test, which is the first node.
 	Chooser  choice.Chooser // Chooser draws latencies and faults.
 	Programs *Programs      // Programs builds the programs that the test starts.
-	Keep     string         // Keep, if set, gets the disks of nodes after a power cut, except the disks of SQL servers.
+	Keep     string         // Keep, if set, is a folder for the disks of nodes after a power cut, except SQL servers.
 	Debugger Debugger       // Debugger is nil unless a node is debugged.
 	Local    *LocalRun      // Local is nil unless the test has servers on localhost.
 	// JudgesLeaks says that a goroutine left by the test is a failure. If it is set, the result counts no leaks when
@@ -42,8 +42,8 @@ type Run struct {
 	Shared func(control.Shared) ([]byte, error)
 	// NodeSeed changes the random numbers of the nodes, and not the numbers of the test.
 	NodeSeed uint64
-	// Short, if not nil, allows workloads to end before their maximum duration. The run sets it to whether its last
-	// workload was shortened and has passed.
+	// Short, if not nil, allows workloads to end before their maximum duration. The run sets *Short to whether its last
+	// workload ended early and passed.
 	Short *bool
 	// Horizon is the virtual time after which a test that still runs is abandoned with ErrHorizon. 0 means never.
 	Horizon time.Duration
@@ -67,8 +67,9 @@ const (
 // TestName is the name of the test's own node.
 const TestName = "test"
 
-// Start runs the test and waits for its end, and for the end of all other nodes. The result is the result of the test,
-// with the delays, steps and hashes of all nodes. The error means that there was no run.
+// Start runs the test and waits for its end, and for the end of all other nodes. It returns the result of the test,
+// with the delays, steps and hashes of all nodes. An error means that the run has no result; a failing test is not an
+// error.
 func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	folder, err := group.TempFolder("nodes")
 	if err != nil {
@@ -151,8 +152,8 @@ func (r *Run) assemble(ctx context.Context, folder string, cpu *affinity) (*clus
 	return c, &loop{run: r, clock: clock, net: net, roster: all, outcome: out, affinity: cpu, runWindow: c.runWindow}, h
 }
 
-// hasSecondModel reports whether the run replays a stored failure that was found with the first or second version of
-// the simulated machine.
+// hasSecondModel reports whether the run replays a stored failure that was found with the second version of the
+// simulated machine, or with the first. Such a run keeps the behavior of that version.
 func (r *Run) hasSecondModel() bool { return r.Test.FirstModel || r.Test.SecondModel }
 
 // testFolder returns the working directory of the test, which has the files that it has written.
@@ -170,7 +171,7 @@ func (r *Run) shiftClocks() {
 // wallTime converts a virtual time to the time of a wall clock without skew.
 func (r *Run) wallTime(now int64) time.Time { return time.Unix(0, now).Add(r.Test.ClockShift) }
 
-// seedOf returns the seed for the random numbers of a node in its current life.
+// seedOf returns the seed for the random numbers of a node's current process. n.life changes with each restart.
 func (r *Run) seedOf(n *node) uint64 {
 	return choice.Mix(choice.HashString(r.Test.Seed^r.NodeSeed, n.Name), n.life)
 }

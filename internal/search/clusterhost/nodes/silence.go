@@ -37,6 +37,7 @@ func (l *loop) isTestStuck(first, next int64) bool {
 		return true
 	case test.due() != never || at-test.Ran <= int64(minSilence) || l.net.AwaitsTimeout(test.Endpoint):
 		return false
+	// A replay of a failure from an early version of the simulation keeps that version's rule.
 	case l.run.hasSecondModel():
 		return first < next
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// silentFor lets a node tick while the test is silent, and returns how long it takes until the test counts as stuck.
+// silentFor advances the clock in steps of tick, as the timer of a node would, while the test's process stays blocked
+// (silent). It returns the virtual time after which the test counts as stuck.
 func silentFor(c *rig, tick time.Duration) time.Duration {
 	for c.roster.test.Ran = c.clock.Now; !c.loop.isTestStuck(c.clock.Now+int64(tick), never); c.clock.Step++ {
 		c.clock.Now += int64(tick)
@@ -58,6 +59,7 @@ func TestAnEndlessWaitIsExplained(t *testing.T) {
 	require.Contains(t, c.loop.explainSilence(c.clock.Now), "the limit is 10m0s, and then 200000 steps")
 }
 
+// The horizon is the limit of a run's virtual time.
 func TestARunIsAbandonedAtItsHorizon(t *testing.T) {
 	c := idleCluster(Run{Horizon: time.Second})
 	advance(c, 2*time.Second)

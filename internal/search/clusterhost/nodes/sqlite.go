@@ -18,7 +18,8 @@ import (
 
 // This file has the host's access to the SQLite file that a service has on its disk.
 
-// sqliteNode is the state of the node to which a service announces its SQLite statements. That node has no process.
+// sqliteNode is the state of the node to which a hook in the service announces each SQLite statement before it runs.
+// That node has no process.
 type sqliteNode struct {
 	*sqlite.Server
 	file, service string // the path on the disk, and the node that has the disk
@@ -48,7 +49,7 @@ func (h *controller) useSQLite(n *node, r control.Request) (reply control.Reply,
 	case r.Action == control.SaveSQLite:
 		reply.Code, err = s.Save(d)
 	case s.IsBusy(func() bool { return hasTransaction(filepath.Join(disk.Folder, filepath.Join("/", s.file))) }):
-		reply.Absent = true
+		reply.Absent = true // The file is in use, so it is not changed.
 	case r.Action == control.RestoreSQLite:
 		err = s.Restore(d, r.Number)
 	default:
@@ -82,6 +83,7 @@ func (c *cluster) findSQLite(n *node) (paths [][]byte, _ error) {
 	return paths, err
 }
 
+// hasPrefix reports whether the content of a file begins with prefix.
 func hasPrefix(file, prefix string) bool {
 	f, err := os.Open(file)
 	if err != nil {

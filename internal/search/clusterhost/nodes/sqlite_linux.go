@@ -14,8 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// hasTransaction reports whether a process writes to the database at a path of the machine, or reads from its log. It
-// checks the byte ranges of SQLite's locks: PENDING and RESERVED in the file, and the eight locks of the log's index.
+// hasTransaction reports whether a process writes to a SQLite database, or reads from its write-ahead log. real is the
+// database's path on the real machine. It checks the byte ranges of SQLite's locks: PENDING and RESERVED in the file,
+// and the eight locks of the log's index.
 func hasTransaction(real string) bool {
 	isLocked := func(name string, offset, length int64) bool {
 		file, err := os.Open(name)
@@ -29,7 +30,8 @@ func hasTransaction(real string) bool {
 	return isLocked(real, 1<<30, 2) || isLocked(real+sqlitefile.LogIndexSuffix, 120, 8)
 }
 
-// startSQLite makes a node represent the SQLite file of a service.
+// startSQLite makes a node represent the SQLite file of a service. A hook in the service announces each SQLite
+// statement to this node before the statement runs.
 func (c *cluster) startSQLite(n *node, r control.Request) error {
 	if len(r.Args) != 1 || len(r.Nodes) != 1 {
 		return errors.New("SQLite needs a file and a service")
@@ -69,7 +71,7 @@ func (r sqliteRunner) deliver(f frame) {
 	switch conn, client := r.conns[f.Conn], r.guests.roster.byAddress[f.Peer]; {
 	case f.Kind == shm.FrameDial && client != nil:
 		r.conns[f.Conn] = &guestConn{id: f.Conn, client: client}
-		r.respond(f, shm.FrameAccepted, 1) // see shm.FrameCallers
+		r.respond(f, shm.FrameAccepted, 1) // the 1 asks the client to send its callers: see shm.FrameCallers
 	case conn == nil:
 	case f.Kind == shm.FrameData:
 		r.record(conn, r.guests.requestSegment(conn.client, f))

@@ -22,15 +22,18 @@ import (
 
 // This file takes the SQLite database with which a service starts from the user's folder.
 
-// maxSQLiteBytes bounds the file with which a service starts. The host reads all of it after each order.
+// maxSQLiteBytes bounds the file with which a service starts. The host reads all of it after each order (interleaving
+// of statements) that it runs.
 const maxSQLiteBytes = 64 << 20
 
+// sqliteSuffixes returns the suffixes of the files of a database: none for the main file, and then the suffixes of its
+// journals.
 func sqliteSuffixes() []string {
 	return []string{"", sqlitefile.JournalSuffix, sqlitefile.LogSuffix, sqlitefile.LogIndexSuffix}
 }
 
-// realPath returns where the machine has the file of a server. A service sees the working folder as its root, so an
-// absolute path that the machine lacks begins there.
+// realPath returns the path of the server's database file on the real machine. A service sees the working folder as its
+// root, so an absolute path that does not exist on the real machine is taken as relative to folder.
 func (s LocalServer) realPath(folder string) string {
 	if _, err := os.Lstat(s.File); filepath.IsAbs(s.File) && err == nil {
 		return s.File
@@ -38,8 +41,9 @@ func (s LocalServer) realPath(folder string) string {
 	return filepath.Join(cmp.Or(folder, "."), s.File)
 }
 
-// rootAbove returns the folder to which a path such as ../app.db climbs, and the way back to the working folder. The
-// service cannot start in / then: SQLite resolves ".." itself, and refuses to climb above the root.
+// rootAbove returns the folder to which a database path such as ../app.db climbs, and the path from there back to the
+// working folder. With such a path, the service cannot start in /, because SQLite resolves ".." itself, and refuses to
+// climb above the root.
 func (s LocalServer) rootAbove(folder string) (root, workingFolder string) {
 	above, _ := filepath.Abs(folder) // Abs cannot fail: the journey was read from the working folder.
 	for name := path.Clean(s.File); strings.HasPrefix(name, "../") && above != "/"; name = name[len("../"):] {
@@ -127,7 +131,8 @@ func isNewFile(name string, began time.Time) bool {
 }
 
 // moveToCache takes the database that a setup command has created out of the user's folder, so that the command can run
-// again. The cache keeps the latest database of each path, in case the command has consumed its own source.
+// again. The database is not just deleted, because the command may have removed the data from which it was built. The
+// cache keeps the latest database of each path.
 func moveToCache(real string) error {
 	cache, noCache := usercache.Folder()
 	absolute, err := filepath.Abs(real)

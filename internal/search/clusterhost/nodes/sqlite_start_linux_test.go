@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlitefile"
 )
 
+// Each setup command leaves an app.db that is not a database. A mere copy is moved to the cache. If app.db is the
+// user's file itself, or a link to it, it stays where it is.
 func TestASetupLosesNoFileOfTheUser(t *testing.T) {
 	need.Program(t, "cp")
 	for command, stays := range map[string]bool{

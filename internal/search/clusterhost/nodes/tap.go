@@ -11,9 +11,10 @@ import (
 
 // A Tap intercepts frames between the nodes of a Service and the network. It belongs to one run.
 type Tap interface {
-	// Take gets each frame that a node sends to another. It passes it on by calling send, now or in a later event.
+	// Take gets each frame that a node sends to another node. The tap passes the frame on by calling send, now or in a
+	// later event.
 	Take(p Packet, send func(network.Frame))
-	// Serve reports whether a request of the test is for the tap. If so, it responds now or later.
+	// Serve reports whether a request of the test is for the tap. If so, the tap calls respond, now or later.
 	Serve(clock *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool
 }
 
@@ -50,6 +51,7 @@ func (c *cluster) observe(n *node, f frame, sent bool) {
 	}
 }
 
+// noteUnreachable tells the Service that its program has tried to connect to an address that no node has.
 func (r *Run) noteUnreachable(from *node, address, port uint64) {
 	if !from.isTest() && r.hasLocal(from) && r.Local.Service.Unreachable != nil {
 		r.Local.Service.Unreachable(address, port)

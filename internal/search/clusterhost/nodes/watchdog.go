@@ -16,11 +16,12 @@ const (
 	busyTime = patience * time.Second / 20
 )
 
-// watchdog ends a node that waits for something in real time.
+// watchdog ends a node that waits for something in real time. The host lets a node run for one window, an interval of
+// virtual time, and waits until the node has finished it.
 type watchdog struct {
-	awaited atomic.Pointer[process]
-	waits   atomic.Uint64 // the number of waits that have begun
-	meter   group.Meter   // for the time in which an awaited node sleeps in the kernel
+	awaited atomic.Pointer[process] // the process for which the host waits, or nil
+	waits   atomic.Uint64           // the number of waits that have begun
+	meter   group.Meter             // measures the time in which an awaited node sleeps in the kernel
 }
 
 func (w *watchdog) begin(p *process) {

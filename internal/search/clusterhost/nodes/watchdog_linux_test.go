@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// While the host waits for a node, the watchdog measures how long the node's process is blocked in real time.
 func TestTheSleepOfAnAwaitedNodeIsMeasured(t *testing.T) {
 	need.Long(t)
 	blocked := exec.CommandContext(t.Context(), "cat")

@@ -23,11 +23,11 @@ import (
 type installation struct {
 	*dbwire.Database
 	binaries     [][]string // groups of names; all of PATH is searched for one group before the next
-	distributed  []string   // patterns for the places outside of PATH at which Linux distributions install it
-	missing      string
-	followsLinks bool // Other files of the server are near its real binary.
+	distributed  []string   // glob patterns for the paths outside of PATH at which Linux distributions install it
+	missing      string     // the error message if it is not installed
+	followsLinks bool       // Resolve symbolic links, because the server's other files are near its real binary.
 	versionArgs  []string
-	// identify fills in a program from what it prints for versionArgs.
+	// identify returns the Engine of a program, given what the program prints for versionArgs.
 	identify func(p plain, printed string) (Engine, error)
 }
 
@@ -130,7 +130,7 @@ func (in installation) inspect(binary string) (*Server, error) {
 
 var versionPattern = regexp.MustCompile(`(\d+)(\.\d+)*(beta\d+|rc\d+|devel)?`)
 
-// setVersion takes the first version in a text.
+// setVersion sets p.Version to the first version in printed. It returns an error if that version precedes oldest.
 func (p plain) setVersion(printed, oldest string) error {
 	p.Version = versionPattern.FindString(printed)
 	if p.Version == "" {

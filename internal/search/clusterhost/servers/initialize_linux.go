@@ -11,22 +11,23 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/guest"
 )
 
-// An initialization is what an image's entry point does to a new database, such as creating logins. A test may draw new
-// names or passwords in each run, so only an initialization that recurs gets a snapshot of its files.
+// An initialization is what the entry point of a Docker image does to a new database, such as creating logins. A test
+// may draw new names or passwords in each run, so only an initialization that recurs gets a snapshot of its files.
 const (
 	snapshotAt      = 3 // the snapshot is made at this use of an initialization
 	maxSnapshots    = 16
-	maxCountedInits = 10_000
+	maxCountedInits = 10_000 // the counts are reset at this number of different initializations
 )
 
 // initializations has the initializations of servers that this process has run, by their keys.
 var initializations = struct {
 	sync.Mutex
-	times     map[string]int
+	times     map[string]int // how often each initialization was requested
 	kept      map[string]initialized
 	snapshots int // snapshots is the number of snapshots that are kept, or are about to be.
 }{times: map[string]int{}, kept: map[string]initialized{}}
 
+// initialized is the result of an initialization: the server's files, and the entry point's log.
 type initialized struct {
 	snapshot *guest.Snapshot
 	log      string

@@ -28,10 +28,13 @@ var mysqlInstallation = installation{
 	},
 }
 
+// mysqlEngine is the Engine for MySQL and MariaDB: it prepares their files and arguments. Engine documents the exported
+// methods.
 type mysqlEngine struct{ plain }
 
 const nameMariaDB = "MariaDB"
 
+// identify sets the program's name, arguments and version from the output of --version.
 func (p mysqlEngine) identify(printed string) error {
 	printed = printed[max(0, strings.Index(printed, " Ver ")):] // The path of the program precedes the version.
 	if strings.Contains(printed, "-"+nameMariaDB) {
@@ -106,6 +109,7 @@ func (p mysqlEngine) migrate(ctx context.Context, args []string, all []migrate.M
 	})
 }
 
+// inSession returns a function that logs in to a server and calls use with the session.
 func (p mysqlEngine) inSession(use func(*mysql.Session) error) func(*guest.Alone) error {
 	return func(server *guest.Alone) error {
 		conn, err := server.Dial()
@@ -132,8 +136,8 @@ func (p mysqlEngine) Initialized(
 	return p.runEntryPoint(ctx, s, empty, func(*guest.Folder) error { return nil })
 }
 
-// empty returns the files of a new server, which has accounts but no database. The server writes them as a guest, so
-// they contain no real timestamps.
+// empty returns the files of a new server, which has accounts but no database. The server runs as a guest, in virtual
+// time, while it writes them, so they contain no real timestamps.
 func (p mysqlEngine) empty(ctx context.Context, args []string) (*guest.Snapshot, error) {
 	const name = ".initialize.sql" // MySQL requires an empty folder, but overlooks a hidden file.
 	args = slices.DeleteFunc(slices.Clone(args), func(arg string) bool {

@@ -39,6 +39,8 @@ var postgresInstallation = installation{
 	},
 }
 
+// postgresEngine is the Engine for PostgreSQL. It prepares the data files from which the server of a node starts.
+// Engine documents its exported methods.
 type postgresEngine struct{ plain }
 
 // postgresConf makes a run cheap, and keeps the server in its folder. None of it changes what a transaction sees.
@@ -65,7 +67,8 @@ datestyle = 'iso, mdy'
 default_text_search_config = 'pg_catalog.english'
 `
 
-// postgresAccess lets postgres in with any password. The server has no real port.
+// postgresAccess is the content of pg_hba.conf. It lets the user postgres in with any password, which is safe because
+// the server listens only on the simulated network.
 const postgresAccess = `host all postgres all trust
 host all all all scram-sha-256
 host replication postgres all trust
@@ -129,8 +132,8 @@ func writeAccess(f *guest.Folder, rules string) error {
 	return os.WriteFile(filepath.Join(f.Data(), "pg_hba.conf"), []byte(rules), 0o600)
 }
 
-// locales has the arguments of initdb. English uses ICU's en-US: few machines have the C library's en_US, and the two
-// sort much alike.
+// locales has the arguments of initdb for each locale, and the locale to try if initdb fails. English uses ICU's en-US:
+// few machines have the C library's en_US, and the two sort much alike.
 var locales = map[dockerapi.Locale]struct {
 	args     string
 	fallback dockerapi.Locale
@@ -140,6 +143,7 @@ var locales = map[dockerapi.Locale]struct {
 	dockerapi.Bytes:      {"--locale=C", ""},
 }
 
+// usableLocales caches the locale with which initdb works, by binary and requested locale.
 var usableLocales memo.Map[dockerapi.Locale]
 
 func (p postgresEngine) Initialized(
@@ -196,7 +200,7 @@ func (p postgresEngine) empty(ctx context.Context, locale dockerapi.Locale) (*gu
 	})
 }
 
-// migrate starts the server alone, runs the migrations, and shuts it down.
+// migrate starts the server outside of any cluster, runs the migrations, and shuts it down.
 func (p postgresEngine) migrate(
 	ctx context.Context, f *guest.Folder, args []string, database string, all []migrate.Migration,
 ) error {
@@ -251,7 +255,7 @@ func (p postgresEngine) Configure(f *guest.Folder, node string, r *control.Guest
 }
 
 func (postgresEngine) Isolation(f *guest.Folder, settings []string) string {
-	const dbRoleSetting = "global/2964" // the file of that catalog
+	const dbRoleSetting = "global/2964" // the file of the catalog pg_db_role_setting
 	for _, name := range []string{dbRoleSetting, "postgresql.auto.conf"} {
 		content, err := os.ReadFile(filepath.Join(f.Data(), name))
 		if err != nil || bytes.Contains(content, []byte("default_transaction_isolation")) {

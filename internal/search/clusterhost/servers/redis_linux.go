@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/redis"
 )
 
+// redisInstallation says how to find and start a Redis or Valkey that is installed on this machine.
 var redisInstallation = installation{
 	Database: redis.Database, binaries: [][]string{{"redis-server"}, {"valkey-server"}},
 	missing: "neither Redis nor Valkey is installed: install the package redis-server, " +
@@ -37,7 +38,8 @@ func (p redisEngine) Configure(f *guest.Folder, _ string, r *control.Guest) (*gu
 	return &configured, f.AppendFile(file, r.Config)
 }
 
-// WhileMigrating makes the server save when it is shut down.
+// WhileMigrating returns the arguments for the start whose data becomes a snapshot. They make the server save its data
+// when it is shut down.
 func (redisEngine) WhileMigrating(args []string) []string {
 	return append(slices.Clone(args), "--save", "86400", "1")
 }

@@ -23,14 +23,14 @@ type Server struct {
 type Engine interface {
 	// SettingArgs returns the arguments for settings of the form name=value.
 	SettingArgs(settings []string) ([]string, error)
-	// WhileMigrating returns the arguments for a start that leads to a snapshot.
+	// WhileMigrating returns the server's arguments for the start in which migrations run, before a snapshot is taken.
 	WhileMigrating(args []string) []string
 	// Migrated returns the files after migrations have run in control.Database.
 	Migrated(ctx context.Context, args []string, r migrate.Reader, sources []control.Migration) (*guest.Snapshot, error)
 	// WithLogins returns the files with more superusers and their databases. The names must need no escapes in quotes.
 	WithLogins(ctx context.Context, logins []dbwire.Login) (*guest.Snapshot, error)
-	// Initialized returns the files and the log that the entry point of an image leaves, and calls notify for each
-	// difference from the image. The error may come from s.Initialize, or be a guest.ErrNoStart.
+	// Initialized returns the files and the log that the entry point of the server's Docker image would leave, and
+	// calls notify for each difference from the image. The error may come from s.Initialize, or be a guest.ErrNoStart.
 	Initialized(ctx context.Context, s dockerapi.Server, notify func(string)) (_ *guest.Folder, log string, _ error)
 	// Configure writes the files that give a node its role, and returns the program that reads them.
 	Configure(f *guest.Folder, node string, r *control.Guest) (*guest.Program, error)
@@ -61,7 +61,8 @@ func (p plain) Configure(*guest.Folder, string, *control.Guest) (*guest.Program,
 	return p.Program, nil
 }
 
-// newFiles is guest.Cached for the first files of a server, which depend on its binary.
+// newFiles returns the initial files of a server, which write creates. They are cached by key and by the server's
+// binary.
 func (p plain) newFiles(key string, write func(*guest.Folder) error) (*guest.Snapshot, error) {
 	info, err := os.Stat(p.Binary)
 	if err != nil {

@@ -26,7 +26,7 @@ func TestMySQLIsIdentifiedByItsVersion(t *testing.T) {
 	require.ErrorContains(t, newMySQL().identify("mysqld  Ver 10.5.2-MariaDB"), "install version 10.6.0")
 }
 
-func TestSettingsOfMySQLCannotMoveTheServer(t *testing.T) {
+func TestMySQLSettingsCannotChangeTheAddress(t *testing.T) {
 	for setting, want := range map[string]string{
 		"port=1": "always 3306", "loose-Bind-Address=::1": "bind_address cannot be set", "--sql-mode=": "no valid name",
 	} {

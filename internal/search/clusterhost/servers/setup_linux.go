@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db"
 )
 
-// Setup is a command for the shell that prepares the data of servers. It is an ordinary process, on real time.
+// Setup is a shell command that prepares the data of simulated servers, for example by running migrations. It is an
+// ordinary process, on real time.
 type Setup struct {
 	Command string
 	Folder  string
@@ -31,7 +32,7 @@ type SetupServer struct {
 	Snapshot  *guest.Snapshot // its files, before and after the setup; nil: it has none
 
 	folder  *guest.Folder
-	machine *guest.Machine
+	machine *guest.Machine // the running server, on virtual time
 }
 
 // RunSetup runs a command against the servers, and replaces their snapshots by the files that it leaves. The new
@@ -77,7 +78,7 @@ func RunSetup(ctx context.Context, setup Setup, servers []*SetupServer) (err err
 
 func (s *SetupServer) start(ctx context.Context, send func(guest.Event)) (err error) {
 	config := guest.Config{Program: s.Program, Args: s.Args, Now: shm.Epoch, Send: send}
-	if !db.Of(s.Kind).SQL { // Redis gets no clock skew, or its keys would expire early.
+	if !db.Of(s.Kind).SQL { // Only SQL servers get their clock set back. The keys of Redis would expire early.
 		config.Args = s.WhileMigrating(s.Args)
 		s.folder, err = guest.NewSmallFolder(s.Snapshot)
 	} else {
@@ -114,7 +115,7 @@ func (s *SetupServer) stop() error {
 // bridge joins real connections to servers on virtual time. The goroutine that calls serve owns it, and the servers.
 type bridge struct {
 	conns    map[uint64]*bridged
-	dialed   uint64
+	dialed   uint64 // the number of connections so far, and the ID of the latest
 	arrivals chan arrival
 	done     chan struct{}
 }
@@ -226,6 +227,7 @@ func (b *bridge) deliver(a arrival) error {
 	return m.Err()
 }
 
+// passTime advances the virtual time by setupPace on each server that owes a reply.
 func (b *bridge) passTime() {
 	waiting := map[*guest.Machine]bool{}
 	for _, c := range b.conns {
@@ -240,7 +242,8 @@ func (b *bridge) passTime() {
 	}
 }
 
-// reply passes on what a server does to a connection. It does not wait for the client, which may be writing.
+// reply forwards a server's data, or its closing of the connection, to the client. It does not wait for the client,
+// which may be writing.
 func (b *bridge) reply(e guest.Event) {
 	c := b.conns[e.Conn]
 	if c == nil || e.Kind == shm.FrameTimeouts {

@@ -17,10 +17,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 )
 
+// shellParent is the program name (argv[0]) of the process that runs the shell of the user's setup command.
+//
 // A setup command runs behind a firewall, which blocks all real servers. Where the system allows it, the command also
 // has a network namespace, and then finds the simulated servers on their usual ports whatever runs on this machine.
-// Only a process within the namespace can open these ports, so this program starts itself there, under the name below.
-// That process hands the listeners to the host, runs the shell, and kills it if the host dies.
+// Only a process within the namespace can open these ports, so this program starts itself there, under this name. That
+// process hands the listeners to the host, runs the shell, and kills the shell if the host dies.
 const shellParent = "windtunnel-setup"
 
 // hostSocket is the descriptor over which the parent of the shell sends the listeners, or the reason why it could not
@@ -111,7 +113,7 @@ func OccupiedPort(ports []int) int {
 	return 0
 }
 
-// shell is a setup command that runs.
+// shell is a running setup command.
 type shell struct {
 	listeners []net.Listener
 	ended     chan error // receives the command's error, if any, and is then closed
@@ -123,8 +125,8 @@ type shell struct {
 // unshare is a variable so that a test can imitate a system without namespaces.
 var unshare = sandbox.Unshare
 
-// startShell starts a command for which the ports of localhost lead to the listeners of the result. sockets has its
-// Unix sockets, as in [firewall.Firewall].
+// startShell starts a setup command. Its connections to the given ports of localhost arrive at the listeners of the
+// returned shell. sockets has the Unix sockets that it may connect to, as in [firewall.Firewall].
 func startShell(setup Setup, ports []int, sockets map[string]func(*os.File)) (*shell, error) {
 	if err := firewall.Check(); err != nil {
 		return nil, fmt.Errorf("the setup command is not run: %w", err)

@@ -18,7 +18,8 @@ import (
 func TestMain(m *testing.M) {
 	leftovers.RunGuardIfAsked()
 	RunSetupIfAsked()
-	if network, address, ok := strings.Cut(os.Getenv("DIAL"), " "); ok { // The binary is the client of a setup command.
+	// DialInSetup runs this binary as a setup command, a shell command that prepares a database server.
+	if network, address, ok := strings.Cut(os.Getenv("DIAL"), " "); ok {
 		if _, err := net.Dial(network, address); err != nil {
 			os.Exit(1)
 		}
@@ -27,6 +28,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
+// withoutNamespaces makes setup commands run without Linux namespaces of their own until the test ends.
 func withoutNamespaces(t *testing.T) {
 	usual := unshare
 	t.Cleanup(func() { unshare = usual })
@@ -90,6 +92,7 @@ func TestAFailedSetupReportsItsLastLines(t *testing.T) {
 	require.EqualError(t, <-s.ended, "the setup command has failed with exit code 7:\n  broken")
 }
 
+// The processes of a setup command, including background processes, end when the process that has started it dies.
 func TestSetupEndsWithItsHost(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, syscall.Mkfifo(folder+"/alive", 0o600))

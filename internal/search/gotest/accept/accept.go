@@ -37,11 +37,11 @@ import (
 // Search has the failures of a search that were not accepted. The user's cache stores the last Search of each module.
 type Search struct {
 	Format   int      `json:"format"`
-	Failures string   `json:"failures,omitempty"` // see gotest.Package.Failures
+	Failures string   `json:"failures,omitempty"` // the failure folder, relative to each package; see gotest.Package
 	Files    []string `json:"files,omitempty"`    // absolute paths
 	Unfiled  []string `json:"unfiled,omitempty"`  // descriptions, for people, of the failures that have no file
 
-	Unwritten []findings.Kept `json:"unwritten,omitempty"` // see search.Result
+	Unwritten []findings.Kept `json:"unwritten,omitempty"` // failure files that exist only here; see search.Result
 	Flags     Flags           `json:"flags,omitzero"`
 	// Samples has, for each file, the messages of the runs that had its failure in this search. It is missing for a
 	// file that an earlier search wrote.
@@ -129,8 +129,9 @@ func Home(ctx context.Context, kept findings.Kept, failures string) (string, err
 	return p.FailureFolder(p.Folder), nil
 }
 
-// Add accepts a failure in its Home, to which it copies the file if necessary. The file gets the samples, unless it is
-// accepted already. See gotest.Accept for the results.
+// Add accepts a failure in home, its Home, to which it copies the failure file if necessary. It adds the sample
+// messages to the file, unless the failure is accepted already. It returns the path of the list of accepted failures,
+// and the earlier reason if the list already had the file.
 func Add(kept findings.Kept, samples verdict.Samples, home, reason string) (list, earlier string, _ error) {
 	path := filepath.Join(home, filepath.Base(kept.Path))
 	withSamples := func(file explore.File, samples verdict.Samples) explore.File {

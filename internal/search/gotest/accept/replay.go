@@ -17,14 +17,14 @@ import (
 // Flags has the flags of a search that its replays need, and that failure files do not keep.
 type Flags struct {
 	Race    bool     `json:"race,omitempty"`
-	Outside bool     `json:"outside,omitempty"`
-	InPlace bool     `json:"in_place,omitempty"`
+	Outside bool     `json:"outside,omitempty"`  // --outside: tests may connect to other machines
+	InPlace bool     `json:"in_place,omitempty"` // --in-place: tests may write anywhere
 	Skip    string   `json:"skip,omitempty"`
-	Build   []string `json:"build,omitempty"`
+	Build   []string `json:"build,omitempty"` // the values of --build-flag
 }
 
-// Of returns the search that has reported some files. It has the flags and the samples of the last search only if that
-// search reported all of them.
+// Of returns the search that has reported some failure files. The result has the flags and the sample messages of the
+// last search only if that search reported all of the files.
 func Of(files []string) Search {
 	last, _ := Last() // If no search is stored, last has no files.
 	for _, file := range files {

@@ -7,7 +7,8 @@ import (
 	"sync"
 )
 
-// Counters knows which blocks have run. It is safe for concurrent use. A nil *Counters has no blocks.
+// Counters knows which blocks of code (sequences of statements, as in go test -cover) have run. It is safe for
+// concurrent use. A nil *Counters has no blocks.
 type Counters struct {
 	packages []pkg
 
@@ -18,13 +19,13 @@ type Counters struct {
 type pkg struct {
 	path     string
 	imports  []string // includes the imports of the package's tests if they are searched
-	searched bool
+	searched bool     // the search runs the package's tests
 	files    []file
 }
 
 type file struct {
 	name      string // as in a profile: the import path and the name
-	shown     string // relative to its module
+	shown     string // the path relative to its module, for reports
 	first     int    // the number of its first block
 	blocks    []block
 	functions []function
@@ -103,7 +104,7 @@ func (c *Counters) Profile() []byte {
 type Summary struct {
 	Statements int `json:"statements"`
 	Covered    int `json:"covered"`
-	// ErrorPaths has the branches for an error that no run has taken, in functions that have run.
+	// ErrorPaths has the error-handling branches that no run has taken, in functions that have run.
 	ErrorPaths []Place `json:"error_paths_not_run"`
 	Functions  []Place `json:"functions_not_run"`
 }

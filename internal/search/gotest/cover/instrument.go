@@ -45,9 +45,9 @@ type instrumenter struct {
 	counters *Counters
 }
 
-// Instrument returns an overlay in which the modules of some packages have counters, except in their tests. tags are
-// build tags. The files are written to scratch, and must exist as long as the overlay is used. Add scheduling points to
-// the overlay only afterwards, because inserting them shifts the columns of the source.
+// Instrument returns an overlay that adds coverage counters to the modules of the tested packages, except to their test
+// files. tags are build tags. The files are written to scratch, and must exist as long as the overlay is used. Add
+// scheduling points to the overlay only afterwards, because inserting them shifts the columns of the source.
 func Instrument(
 	ctx context.Context, o overlay.Overlay, tested []Tested, tags, scratch string,
 ) (overlay.Overlay, *Counters, error) {
@@ -193,8 +193,8 @@ func number(digits []byte) int {
 	return int(n)
 }
 
-// withCalls returns the output of the cover tool with calls of the runtime in place of its counters, which are numbered
-// from first on. Each line has the number that it has in the original.
+// withCalls returns the output of the cover tool with each counter replaced by a call of runtime.SeededCover. The
+// blocks are numbered from first on. Each line keeps its line number from the original source.
 func withCalls(counted []byte, first int) ([]byte, error) {
 	code, _, _ := bytes.Cut(counted, declaration)
 	directive, code, _ := bytes.Cut(code, []byte("\n"))

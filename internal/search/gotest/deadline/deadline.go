@@ -22,7 +22,7 @@ type Class int
 const (
 	// WrongResult is a failed check or a broken assertion. It also covers any failure that follows in the same run.
 	WrongResult Class = iota
-	// LostSlot is a failed check in a run for which [LosesSlot] is true.
+	// LostSlot is a failed check in a run that has leaked a slot of a semaphore or a pool; see [LosesSlot].
 	LostSlot
 	Hang
 	Leak
@@ -48,7 +48,8 @@ const (
 	NeedsControl               // a bug if the test passes with the delays of [Control]
 )
 
-// Judge rules on the failure of a run that has an overlay.Deadline delay. The run must have recorded its visits.
+// Judge rules on the failure of a run that has an overlay.Deadline delay. The run must have recorded its visits, the
+// passes of goroutines through points.
 func Judge(f Failure, r overlay.Result) Ruling {
 	switch {
 	case f.Class == WrongResult:
@@ -92,8 +93,8 @@ func resumes(visits []shm.Visit) bool {
 	return slices.ContainsFunc(after, func(v shm.Visit) bool { return v.Goroutine == hold.Goroutine })
 }
 
-// Control returns the delays of the control run: the goroutine waits for the same timer, but at its first point that
-// recorded this timer. It is not ok if the failing run was already delayed at that point.
+// Control returns the delays of the control run. In it, the goroutine is delayed until the same timer fires, but from
+// the first point at which that was possible. ok is false if the failing run was already delayed at that point.
 func Control(r overlay.Result) (delays []overlay.Delay, ok bool) {
 	before, hold, _, _ := split(r.Visits)
 	first := slices.IndexFunc(before, func(v shm.Visit) bool {

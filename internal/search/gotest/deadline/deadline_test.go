@@ -9,10 +9,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// hold is the beginning of a delay of goroutine 1, at its point 5, until timer 9 fires.
+// hold is the visit (a recorded pass through a point) at which goroutine 1 is delayed, at its point 5, until timer 9
+// fires.
 var hold = shm.Visit{Goroutine: 1, Point: 5, Access: shm.Holds, Timer: 9}
 
-func TestOnlyHangsLeaksAndCrashesCount(t *testing.T) {
+// Of the failures in a run with such a delay, most only follow from the timeout that the delay has caused, and are
+// dismissed. The second field of a Failure says that the failing line is in a test file.
+func TestJudgeDismissesMereConsequencesOfTheTimeout(t *testing.T) {
 	waiting := overlay.Result{Visits: []shm.Visit{hold, {Goroutine: 2}}}
 	resumed := overlay.Result{Visits: []shm.Visit{hold, {Goroutine: 1}}}
 	for name, c := range map[string]struct {
@@ -35,6 +38,8 @@ func TestOnlyHangsLeaksAndCrashesCount(t *testing.T) {
 	}
 }
 
+// The control run delays the goroutine until the same timer fires, but from its first point that has recorded this
+// timer.
 func TestControlMovesTheDelayToTheFirstPointOfItsTimer(t *testing.T) {
 	taken := func(goroutine, point uint32, kind overlay.Kind) overlay.Taken {
 		return overlay.Taken{Delay: overlay.Delay{Goroutine: goroutine, Point: point, Kind: kind}}
@@ -60,6 +65,8 @@ func TestControlMovesTheDelayToTheFirstPointOfItsTimer(t *testing.T) {
 	}
 }
 
+// A slot is a unit of a semaphore or a token of a pool, built on a buffered channel. It is lost if the delayed
+// goroutine takes it and never gives it back, although the code does so in other calls.
 func TestSlotIsLostIfOnlyTheDelayedGoroutineKeepsIt(t *testing.T) {
 	use := func(goroutine, site uint32, buffer shm.BufferUse) shm.Visit {
 		return shm.Visit{Goroutine: goroutine, Site: site, Object: 7, Buffer: buffer}

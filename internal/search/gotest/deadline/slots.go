@@ -13,7 +13,8 @@ import (
 // the same line do return theirs.
 func LosesSlot(r overlay.Result) bool {
 	before, hold, after, ok := split(r.Visits)
-	if !ok || len(r.Visits) == shm.MaxVisits { // The record of visits is incomplete.
+	// Without the delay's visit, or with a full record, the run cannot be judged.
+	if !ok || len(r.Visits) == shm.MaxVisits {
 		return false
 	}
 	latest := map[uint64]shm.Visit{} // the goroutine's latest use of each channel

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Messages says which messages the runs with an accepted failure have had. They may differ in values that vary,
-// and a second bug may show only in that difference.
+// Messages says which messages the runs with an accepted failure have had. The messages may differ in values that vary
+// from run to run, and a second bug may show only in that difference.
 type Messages struct {
 	Accepted string         `json:"accepted"` // the message of the failure file
 	Counts   []MessageCount `json:"counts"`   // the most frequent first
@@ -95,7 +95,7 @@ func (m *Messages) lines(total, width int) []string {
 	return lines
 }
 
-// excerpt returns the lines of a message that another message lacks, as one line. If that is longer than width, it
+// excerpt returns, as one line, the lines of message that other lacks. If that text is longer than width, the excerpt
 // begins shortly before the first difference.
 func excerpt(message, other string, width int) string {
 	const context = 20
@@ -118,7 +118,7 @@ func excerpt(message, other string, width int) string {
 	return string(text)
 }
 
-// HasOtherValues notes that a finding differs from an accepted message only in values.
+// HasOtherValues records in the finding that its message differs from an accepted message only in values.
 func (f *Finding) HasOtherValues(accepted string) {
 	const width = 80
 	remark := "the accepted failure has never had these values; its message: " +

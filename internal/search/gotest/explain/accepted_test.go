@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// Runs that fail at the line of an accepted finding may have other messages. The report counts each message separately.
 func TestAnAcceptedFindingCountsEachMessageByItself(t *testing.T) {
 	report := func(messages ...string) string {
 		f := Finding{Key: "a_test.go:9", Accepted: "known", Message: "sold:\n1 sales", Times: len(messages), Runs: 99}

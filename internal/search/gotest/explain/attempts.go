@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// An attempt is one way to bring about the order of a failing run in plain Go.
+// An attempt is one way to bring about the order of a failing run in plain Go. Its pauses are the lines at which a
+// sleep can be inserted.
 type attempt struct {
 	pauses []pause
 	oneCPU bool // With GOMAXPROCS=1, goroutines take turns much as they do in the simulation.
@@ -87,6 +88,7 @@ func confirm(pauses []pause, try func(a attempt, runs int) Confirmation) Confirm
 			best, mostFailed = a, tried.Failed
 		}
 	}
+	// A turn is a pause at which the failing run has switched between goroutines.
 	turns := map[int]bool{}
 	for i, p := range pauses {
 		if p.turn > 0 {

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// The limits of the parts of a block, in lines.
+// The maximum numbers of lines in the parts of a short report.
 const (
 	maxMessageLines = 10
 	maxFaultLines   = 8
@@ -117,7 +117,7 @@ func (f Finding) tone() screen.Tone {
 	return screen.Strong
 }
 
-// briefCause adds what the failure needs, and what happens then.
+// briefCause adds the faults and delays that the failure needs, and the steps that lead to it.
 func (f Finding) briefCause(b *block) {
 	b.part(maxOutputLines, f.surroundings)
 	b.part(maxOutputLines, f.alsoIn)

@@ -8,9 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// briefGroup adds the message and the cause of a finding of windtunnel races. A service often has several findings, and
-// the HTML page of each finding has all its statements. So the block keeps only the requests, the table cells that
-// differ, and the racing statements.
+// briefGroup adds the message and the cause of a finding of windtunnel races to a short report. A service often has
+// several findings, and the HTML page of each finding has all its statements. So the short report keeps only the
+// requests, the table cells that differ, and the racing statements.
 func (f Finding) briefGroup(b *block) {
 	const maxLines, maxRacing = 7, 4
 	b.part(maxLines, func(w *strings.Builder) {

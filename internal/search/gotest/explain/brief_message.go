@@ -53,8 +53,8 @@ var (
 	// raceAccess matches an access in a report of the race detector, with its stack.
 	raceAccess = regexp.MustCompile(`(?m)^((?:Previous )?(?i:(?:atomic )?(?:read|write))) at \S+ by .*\n((?: .*\n?)+)`)
 	raceFrame  = regexp.MustCompile(`(\S+)\(.*\)\n\s+(\S.*?:\d+)`)
-	// ofRaceReport matches the lines of the race detector, and the line "repeat it:", for which the report has its own
-	// replay command.
+	// ofRaceReport matches the lines of the race detector's report. It also matches the line "repeat it:", because the
+	// short report prints its own replay command.
 	ofRaceReport = regexp.MustCompile(`^(\s|$|\.\.\.$|data race$|Goroutine \d+ |repeat it: |.* at 0x\w+ by )`)
 )
 

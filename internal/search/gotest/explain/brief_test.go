@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 )
 
+// A report names the test's own sleep or timeout as evidence only if the failure was shrunk.
 func TestOnlyAShrunkFailureNamesATimerOfTheTest(t *testing.T) {
 	f := Finding{Kind: Timing, ownTimer: gotest.Place{File: "q_test.go", Line: 7}}
 	require.Contains(t, f.Text(), "the test's own sleep or timeout at q_test.go:7")

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 )
 
-// machines lists what went wrong on machines.
+// machines writes the faults that were injected into the simulated machines and the network of a cluster.
 func (f Finding) machines(b *strings.Builder) {
 	if len(f.Machines) == 0 {
 		return
@@ -58,7 +58,8 @@ func summarizeThreadDelays(faults []narrative.MachineFault) (summary []narrative
 	return summary
 }
 
-// withLine adds a place to a text, if it is known.
+// withLine appends a source position and its line of code to a text. If the position is not known, it removes a
+// trailing ", by" instead.
 func withLine(text string, p gotest.Place) string {
 	if p.File == "" {
 		return strings.TrimSuffix(text, ", by")
@@ -82,4 +83,5 @@ func (f Finding) logs(b *strings.Builder) {
 	}
 }
 
+// maxTailWidth is how many characters of a line of a node's output a report shows.
 const maxTailWidth = 200

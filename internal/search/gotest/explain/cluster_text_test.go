@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-func TestReportsSayWhatWentWrongOnMachines(t *testing.T) {
+func TestReportsListTheFaultsThatHadAnEffect(t *testing.T) {
 	frame := func(file string, line int) []overlay.Frame {
 		return []overlay.Frame{{File: "/go/src/fmt/print.go", Line: 1}, {File: file, Line: line}}
 	}
@@ -56,6 +56,7 @@ func TestManyThreadDelaysTakeOneLine(t *testing.T) {
 	require.NotContains(t, text, ": one")
 }
 
+// A report keeps the disks after a power cut, unless the node runs PostgreSQL or MySQL.
 func TestDisksAreKeptUnlessOnlyDatabasesLosePower(t *testing.T) {
 	for protocol, want := range map[string]bool{"": true, "redis": true, "postgres": false, "mysql": false} {
 		r := overlay.Result{

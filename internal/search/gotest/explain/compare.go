@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// These limits bound the search for a delay that makes a failing test pass.
+// These limits bound the search for a remedy: a delay that makes a failing test pass.
 const (
 	maxRemedies = 200
 	remedyFor   = 4 * time.Second
@@ -104,10 +104,11 @@ func firstFailed(r overlay.Result) string {
 	return entry.Name
 }
 
-// remedies returns the delays that may make a failing run pass: a yield and a stall at each goroutine's first point on
-// each line of the module. All yields come before the stalls, each in the order of the run.
+// remedies returns the delays that may make a failing run pass: a yield to all other goroutines, and a stall of 5 ms,
+// at each goroutine's first point on each line of the module. All yields come before the stalls, and both follow the
+// order of points.
 func remedies(p gotest.Package, points []overlay.Taken) []overlay.Delay {
-	type pass struct {
+	type pass struct { // a goroutine's visit to a line
 		goroutine uint32
 		line      overlay.Frame
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Confirmation is the result of plain go test, with a real sleep where a goroutine was delayed.
+// Confirmation says whether a failure also occurs under plain go test, with a real sleep where a goroutine was delayed.
 type Confirmation struct {
 	Places []Slept `json:"places"`
 	OneCPU bool    `json:"one_cpu,omitempty"` // The runs had GOMAXPROCS=1.
@@ -28,11 +28,11 @@ type Confirmation struct {
 	Collects bool `json:"collects,omitempty"`
 }
 
-// Slept is a place with a sleep.
+// Slept is a line of the source at which a sleep was inserted.
 type Slept struct {
 	gotest.Place
 	Milliseconds int64 `json:"sleep_ms"`
-	// The passes through the line are numbered from 1. Those from FirstPass to LastPass sleep.
+	// The executions of the line, its passes, are numbered from 1. The passes from FirstPass to LastPass sleep.
 	FirstPass int `json:"first_pass"`
 	LastPass  int `json:"last_pass"`
 }
@@ -98,9 +98,11 @@ func (c Confirmation) confirmed() bool { return c.Failed > 0 && 2*c.Failed >= c.
 // always reports whether there were runs, and all of them fail.
 func (c Confirmation) always() bool { return c.Failed > 0 && c.Failed == c.Runs }
 
+// Limits of a confirmation. It tries several attempts, each a choice of sleeps, and then repeats the best attempt in
+// the final runs. "Native" means under plain go test.
 const (
-	nativeSleep = 20 * time.Millisecond
-	nativeRuns  = 20
+	nativeSleep = 20 * time.Millisecond // the usual length of an inserted sleep
+	nativeRuns  = 20                    // the number of final runs
 	// nativeTries is the number of runs that judge an attempt. An attempt ends early once two runs have passed.
 	nativeTries = 4
 	// nativeTimeout is the time for one run, in addition to its waits and sleeps.
@@ -183,7 +185,7 @@ type plainRunner struct {
 	limit time.Duration      // the time for all attempts
 	until time.Time          // No attempt begins later, except for the final runs.
 	first *Confirmation      // the result of the first attempt, if that attempt alone has used up the time
-	tried int
+	tried int                // the number of attempts so far
 }
 
 // try runs the test with an attempt at most runs times. If runs is nativeRuns, these are the final runs, which have
@@ -212,8 +214,8 @@ func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation
 	return c
 }
 
-// waitOf returns for how long a test must wait in real time to show a failure. A hang is evident once the test outlasts
-// the passing run plus the delays, however long its timers go on in the simulation.
+// waitOf returns for how long a test must wait in real time to show a failure. For a hang, that is the duration of the
+// passing run plus the delays, however long the failing run's timers go on in the simulation.
 func waitOf(a narrative.Narrative, cause *explore.Failure) time.Duration {
 	if failedAt, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
 		return failedAt

@@ -21,6 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// source is the code into which the tests insert sleeps. To confirm a failure, windtunnel turns its simulated delays
+// into real sleeps, and runs plain go test. A pause is a line at which such a sleep may go.
 const source = `package p
 
 import "sync"
@@ -192,6 +194,7 @@ func TestSleepsAlsoCoverLoopIterationsNearTheDelayedOne(t *testing.T) {
 
 func TestMoreAttemptsAreTriedAfterAnAttemptPasses(t *testing.T) {
 	delay := pause{place: gotest.Place{File: "a.go", Line: 1}, length: nativeSleep}
+	// A rival is an operation that overtakes the delayed goroutine.
 	rival := pause{place: gotest.Place{File: "a.go", Line: 2}, rival: true}
 	for want, c := range map[string]struct {
 		pause pause
@@ -239,7 +242,7 @@ func TestCopyOfAModuleWithoutGoModGetsOne(t *testing.T) {
 }
 
 func TestOnlyNeededPausesAreShown(t *testing.T) {
-	at := func(line, turn int) pause { // in turn 0, a goroutine was delayed
+	at := func(line, turn int) pause { // turn numbers the goroutine switches of the failing run; 0 stands for a delay
 		p := pause{place: gotest.Place{File: "a.go", Line: line}, turn: turn, at: overlay.Taken{}}
 		p.at.Goroutine = uint32(line)
 		if turn == 0 {
@@ -250,7 +253,7 @@ func TestOnlyNeededPausesAreShown(t *testing.T) {
 	for _, c := range []struct {
 		what   string
 		pauses []pause
-		fails  func(ms map[int]int64) bool
+		fails  func(ms map[int]int64) bool // ms has the length of the sleep at each line
 		want   string
 	}{
 		{

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Explainer reduces failures to the delays that matter, and runs them by plain go test.
+// Explainer reduces failures to the delays that matter. It then confirms them: it inserts those delays into the source
+// as sleeps, and runs plain go test.
 type Explainer struct {
 	Overlay  overlay.Overlay
 	Flags    []string // build flags of go test
@@ -26,9 +27,10 @@ type Explainer struct {
 	Overtime bool
 	// Progress is called with every smaller failure. It may be nil.
 	Progress func(explore.Progress)
-	// Building is called before each build for plain go test, and its result after that build. It may be nil.
+	// Building is called before each build for plain go test, and the function that it returns after that build. It may
+	// be nil.
 	Building func(gotest.Package) (done func())
-	// PlainSource replaces plaintest.Write for tests that are in no file. It may be nil.
+	// PlainSource replaces plaintest.Write for generated tests, which have no source file. It may be nil.
 	PlainSource func(run.Test, plaintest.Finding) (plaintest.Source, error)
 }
 
@@ -42,7 +44,7 @@ type Explanation struct {
 	Cause     *explore.Failure
 	File      explore.File
 	Narrative narrative.Narrative
-	Native    *Confirmation // nil if plain go test was not tried
+	Native    *Confirmation // the result of the confirmation by plain go test; nil if it was not tried
 	// NotTried says why plain go test was not tried.
 	NotTried error
 	// OutOfTime reports that shrinking has ended before it had tried the run without each of its delays.
@@ -53,13 +55,15 @@ type Explanation struct {
 // maxExplained is how many failing runs with one cause are reduced, at most, in search of a clear explanation.
 const maxExplained = 3
 
-// endlessSteps replaces run.SpareSteps while the failure of a test that does not end is reduced. A run then takes a
-// fraction of the time, but still outlasts several delays beside loops that poll.
+// endlessSteps replaces run.SpareSteps, the steps by which a run may exceed its baseline, while the failure of a test
+// that does not end is reduced. A run then takes a fraction of the time, but is still long enough for several delays to
+// pass while polling loops use up steps.
 const endlessSteps = 200_000
 
 // Explain reduces several runs with the same failure, one after the other and within a time limit, and returns the
 // clearest explanation. Several runs help because the seed decides which delays a run has, and which of them can be
-// removed. Only the first run has been recorded so far, and only an error with that run is returned.
+// removed. The choices of first are already recorded; each run in others is repeated to record its choices. Only an
+// error in reducing first is returned.
 func (x Explainer) Explain(
 	ctx context.Context, t run.Test, first explore.Found, others []run.Planned, limit time.Duration,
 ) (Explanation, error) {
@@ -158,7 +162,8 @@ func (e Explanation) clearer(than Explanation) bool {
 	return slices.Compare(e.flaws(), than.flaws()) < 0
 }
 
-// flaws returns what is wrong with an explanation, the worst first.
+// flaws scores an explanation, with the most important number first; lower is better. The numbers are: 1 if it is not
+// confirmed, 1 if the line of a delay is unknown, the number of delays, and the number of plain runs that passed.
 func (e Explanation) flaws() []int {
 	unconfirmed, passed := 0, 0
 	if e.Native != nil {

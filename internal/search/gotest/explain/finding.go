@@ -17,7 +17,7 @@ import (
 // Finding is a failure of a test that a search or a replay has found.
 type Finding struct {
 	Package string   `json:"package"`
-	Module  string   `json:"-"` // The places of the finding are relative to this folder.
+	Module  string   `json:"-"` // The source positions of the finding are relative to this folder.
 	Test    string   `json:"test"`
 	Subtest string   `json:"subtest,omitempty"` // the full name of the subtest that has failed in its own search
 	Also    []string `json:"also,omitempty"`    // other tests of the package that fail in the same way
@@ -26,8 +26,8 @@ type Finding struct {
 	// AlsoWrong has the tables and columns in which the same statements of a group of requests leave wrong data in
 	// other runs.
 	AlsoWrong []string `json:"also_wrong,omitempty"`
-	// Title replaces the name of the test and the kind for a group of windtunnel races. Curl is a script that sends the
-	// requests of that group to a real server.
+	// For a finding of windtunnel races, Title names the group of requests, and replaces the name of the test and the
+	// kind in reports. Curl is the path of a script that sends these requests to a real server.
 	Title    string `json:"title,omitempty"`
 	Curl     string `json:"curl,omitempty"`
 	Rank     int    `json:"-"` // Reports list findings with lower ranks first.
@@ -77,10 +77,11 @@ type Finding struct {
 	NotTried string        `json:"not_tried,omitempty"`
 	// Loop is set if the failure occurred without the simulation: in the plain run, or while --flaky repeated go test.
 	Loop *Looped `json:"loop,omitempty"`
-	// Plain is the failing program of ops.Check, written as a plain Go test. If it is nil, NotWritten says why.
+	// Plain is the failing program (a generated set of concurrent calls) of ops.Check, written as a plain Go test. If
+	// it is nil, NotWritten says why.
 	Plain      *PlainTest `json:"plain,omitempty"`
 	NotWritten string     `json:"not_written,omitempty"`
-	File       string     `json:"file,omitempty"`
+	File       string     `json:"file,omitempty"`   // the path of the failure file
 	Replay     string     `json:"replay,omitempty"` // the command that replays the failure
 	Page       string     `json:"page,omitempty"`   // the HTML page of the failure
 	// Variables has the environment variables that stand for secrets in File and in Curl.
@@ -90,6 +91,8 @@ type Finding struct {
 	// Posted, if it is set, replaces Message in the reports that CI publishes; see AsPosted. It has no HTTP bodies.
 	Posted string `json:"-"`
 
+	// Anomaly has the operations of a workload that contradict each other. Steps has the steps of the failing run, and
+	// PassingSteps has the steps of the run with PassesWith.
 	Anomaly      narrative.Anomaly `json:"operations,omitempty"`
 	Steps        []narrative.Step  `json:"steps,omitempty"`
 	PassingSteps []narrative.Step  `json:"passing_steps,omitempty"`
@@ -104,8 +107,8 @@ type Finding struct {
 	// Failure is the failure as a run has reported it. Its verdict.Identity is derived from this field, because a suite
 	// may reword Message.
 	Failure  *explore.Failure `json:"-"`
-	Unplaced verdict.Identity `json:"-"` // identifies Failure across commits
-	// Operations has what the program of ops.Check calls concurrently after it was shrunk.
+	Unplaced verdict.Identity `json:"-"` // identifies Failure across commits, without line numbers
+	// Operations has the calls that the shrunk program of ops.Check makes concurrently.
 	Operations verdict.Operations `json:"-"`
 	// FailedIn is the subtest that has failed, whether or not it has had a search of its own.
 	FailedIn string `json:"failed_in,omitempty"`
@@ -155,7 +158,7 @@ func (f *Finding) Describe(a narrative.Narrative) {
 }
 
 const (
-	maxStackLine = 16
+	maxStackLine = 16 // the maximum number of lines of a printed stack
 	notExact     = "not exact: real processes, sockets or files have a part in this test, so a replay may differ"
 )
 

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// point is a point as the runtime records it: the frames of the standard library first.
+// point returns the record of a goroutine at its point with the given number, where it could be delayed. As in the
+// runtime's records, the stack begins with the frame of the standard library's operation, if there is one.
 func point(goroutine, number uint32, kind overlay.Kind, operation, file string, line int) overlay.Taken {
 	taken := overlay.Taken{
 		Delay:    overlay.Delay{Goroutine: goroutine, Point: number, Kind: kind},

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// delayedLines identifies the lines at which goroutines must be delayed for a finding, or to make its test pass. It is
-// empty if the finding is shown by itself.
+// delayedLines returns a key for the lines at which goroutines must be delayed to cause a finding, or to make its test
+// pass. Findings with equal keys form a group. The key is empty if the finding must not be grouped.
 func (f Finding) delayedLines() string {
 	if !f.Counts() || f.Remark != "" || len(f.Machines) > 0 || f.Statements != nil || !f.Usual() ||
 		len(f.Delays) > narrative.MaxDelays {
@@ -74,7 +74,7 @@ func (f Finding) Severity() int {
 		return 3 * kinds
 	case f.Note != "":
 		return 2 * kinds
-	case f.Title != "": // The groups of windtunnel races have their own order.
+	case f.Title != "": // Findings of windtunnel races keep their given order.
 		return 0
 	case f.Kind == Timing || verdict.InTestCode(&explore.Failure{Key: f.Key}):
 		return kinds + int(f.Kind)
@@ -84,14 +84,15 @@ func (f Finding) Severity() int {
 
 // incompleteness is a sort key that puts fully shrunk findings first, so that one of them represents their cause.
 func (f Finding) incompleteness() int {
-	if f.Remark == "" || f.Title != "" { // The groups of windtunnel races have their own order.
+	if f.Remark == "" || f.Title != "" { // Findings of windtunnel races keep their given order.
 		return 0
 	}
 	return 1
 }
 
-// Group orders findings for a report: by their Severity, and those with one cause together. Otherwise it
-// keeps their order. It sets Finding.Group and Finding.Cause.
+// Group orders findings for a report: by their Severity, and findings with one cause together. Otherwise it keeps their
+// order. Findings that need delays at the same lines get the same Finding.Group, and groups whose delays are near each
+// other get the same Finding.Cause.
 func Group(findings []Finding) []Finding {
 	findings = slices.Clone(findings)
 	slices.SortStableFunc(findings, func(a, b Finding) int {
@@ -170,7 +171,7 @@ func Print(w io.Writer, findings []Finding, verbose bool) {
 	}
 }
 
-// withHeadings returns the lines of the long form, with a tone for the heading of each failure.
+// withHeadings splits a long report into lines, and highlights the heading of each failure.
 func withHeadings(text string) (lines []screen.Line) {
 	for line := range strings.Lines(text) {
 		lines = append(lines, screen.Line{Text: strings.TrimSuffix(line, "\n")})

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// This test also serves as the plain test: it runs itself in a second process.
+// This test also serves as the test under test: it runs itself in a second process, which dials the server that the
+// variable STAND_IN names.
 func TestPlainRunsReachRealServersOnlyWithOutside(t *testing.T) {
 	if address := os.Getenv("STAND_IN"); address != "" {
 		_, err := net.Dial("tcp", address)

@@ -18,8 +18,8 @@ const (
 	Race
 	Broken // An assertion or an invariant is broken.
 	Deadlock
-	Leak // A goroutine is still there when the test has ended, or a pool has lost a slot.
-	NoEnd
+	Leak  // A goroutine is still there when the test has ended, or a pool has lost a slot.
+	NoEnd // The test does not end: it blocks, spins or times out.
 	TestRace
 	TestCrash
 	WrongResult
@@ -40,7 +40,7 @@ func (k Kind) String() string {
 // MarshalText writes the kind as its name.
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// KindOf classifies a failure. choices are those that it needs, or nil if they are not known.
+// KindOf classifies a failure. choices are the choices that the failure needs, or nil if they are not known.
 func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 	s := verdict.SymptomOf(f)
 	crash := s == verdict.Panics || s == verdict.FatalError || s == verdict.CallPanics || s == verdict.ProcessCrashes

@@ -12,10 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 )
 
-// leakTest is the name of the test that leakSource has.
+// leakTest is the name of the test in leakSource.
 const leakTest = "TestWindtunnelLeaks"
 
-// leakWait is the time that goroutines get to end, after their test has.
+// leakWait is how long goroutines may take to exit after all tests have ended.
 const leakWait = time.Second
 
 // leakSource is the source of a test that waits until all other tests have ended, and prints the remaining goroutines.

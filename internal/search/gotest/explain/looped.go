@@ -18,8 +18,8 @@ type Looped struct {
 
 	// Only reports that the failure did not occur in the simulation. The fields below are set only in that case.
 	Only   bool     `json:"only,omitempty"`
-	Needs  []string `json:"needs,omitempty"`  // what the control runs have shown
-	Output string   `json:"output,omitempty"` // the end of the failing round
+	Needs  []string `json:"needs,omitempty"`  // the conditions that the failure needs, as control runs have shown
+	Output string   `json:"output,omitempty"` // the end of the failing round's output
 	Verify string   `json:"verify,omitempty"` // the command that judges a fix
 }
 

@@ -36,12 +36,12 @@ import (
 // native is a test binary without the seeded scheduler, into whose source sleeps have been inserted.
 type native struct {
 	binary string
-	// copies has the folder of the original for each copy of a module that was changed.
+	// copies maps the folder of each changed copy of a module to the folder of the original.
 	copies map[string]string
 	// position is the line of the standard library that reports the failure, if there is one. The first element is its
 	// position without the overlay, and the second its position with the overlay.
 	position [2]string
-	// reportsLeaks says that the binary has the test of leakFile.
+	// reportsLeaks says that the binary has an added test that reports leaked goroutines; see leakFile.
 	reportsLeaks bool
 	// reportsHangs says that a run prints its goroutines before it is stopped.
 	reportsHangs bool
@@ -71,8 +71,8 @@ func (w *watchedOutput) Write(data []byte) (int, error) {
 func (w *watchedOutput) Reset()         { w.text = nil }
 func (w *watchedOutput) String() string { return string(w.text) }
 
-// buildNative builds the tests of the package with pauses and more source files. It writes the binary and the changed
-// files to folder.
+// buildNative builds the tests of the package with a sleep inserted at each pause, and with the source files in more.
+// It writes the binary and the changed files to folder.
 func (x Explainer) buildNative(
 	ctx context.Context, p gotest.Package, folder string, pauses []pause, more map[string][]byte,
 ) (native, error) {
@@ -253,7 +253,7 @@ func writeChanged(p gotest.Package, folder string, changed map[string][]byte) (s
 	return gotool.WriteOverlay(replace, folder)
 }
 
-// run runs the test once as go test does. env says how long places sleep.
+// run runs the test once as go test does. env has the variables that say how long each inserted sleep lasts.
 func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.PlainRun {
 	running, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -287,7 +287,7 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 	return verdict.PlainRun{Passed: passed, Output: text, TimedOut: isStopped}
 }
 
-// libraryPosition returns native.position for a failure. The overlay moves lines, such as the one at which package
+// libraryPosition returns native.position for a failure. The overlay moves lines, such as the line at which package
 // testing reports that it cannot remove a temporary folder.
 func libraryPosition(p gotest.Package, cause *explore.Failure) (position [2]string) {
 	file, number, _ := findings.Position(cause)

@@ -12,17 +12,17 @@ import (
 
 // pause is a place at which a goroutine can sleep, so that plain Go runs the goroutines in the order of a failing run.
 type pause struct {
-	at    overlay.Taken
-	where position
-	place gotest.Place
-	// turn numbers the switches between goroutines in the failing run, from 1. It is 0 for the pause of a delay, and
-	// for the pause of a rival.
+	at    overlay.Taken // the point of the failing run at which the goroutine sleeps
+	where position      // where the sleep goes, relative to the statement of that point
+	place gotest.Place  // the line of the source, for the report
+	// turn numbers the switches between goroutines in the failing run, from 1. A goroutine's turn lasts from one switch
+	// to the next. turn is 0 for the pause of a delay, and for the pause of a rival.
 	turn int
-	// rival reports that the operation overtakes a delayed goroutine; see narrative.Rival.
+	// rival reports that the pause precedes an operation that overtakes a delayed goroutine; see narrative.Rival.
 	rival  bool
 	length time.Duration // 0 for no sleep
 	pass   int           // how often goroutines had passed the line before the delay, in the failing run
-	once   bool          // Only that pass sleeps.
+	once   bool          // Only the pass through the line with that number sleeps.
 	// simple keeps the sleep out of expressions. A sleep within an expression needs type parameters.
 	simple bool
 	// withinCall puts the sleep into the function of the standard library that the line calls.
@@ -46,8 +46,8 @@ const (
 	maxSleeping = 2 * time.Second
 )
 
-// passes returns how many passes through the line skip the sleep, and how many then sleep. The sleeping passes surround
-// the delayed pass, because its number may differ under plain Go.
+// passes returns how many passes through the line skip the sleep, and how many then sleep. The passes before and after
+// the delayed pass sleep, too, because the number of that pass may differ under plain Go.
 func (p pause) passes() (skip, times int) {
 	times = int(min(maxSleeps, max(1, maxSleeping/max(p.length, 1))))
 	switch {
@@ -205,8 +205,8 @@ func changes(pkg gotest.Package, points []overlay.Taken, delays []pause) []pause
 	return all
 }
 
-// scheduled sets the lengths of the selected pauses so that they end in order, nativeSleep apart. The other pauses do
-// not sleep.
+// scheduled sets the lengths of the selected pauses so that they end in order, nativeSleep apart. (nativeSleep is the
+// usual length of a sleep under plain Go.) The other pauses do not sleep.
 func scheduled(pauses []pause, selected map[int]bool) []pause {
 	all := slices.Clone(pauses)
 	now, ends := time.Duration(0), map[uint32]time.Duration{} // when the pause of each goroutine ends

@@ -52,8 +52,9 @@ func (s shrinker) pinpoint(ctx context.Context, file explore.File) explore.File 
 	return file
 }
 
-// alternatives returns the points at which a goroutine could be delayed instead, the best ones first. There are none
-// for a goroutine that is delayed at one line of the program.
+// alternatives returns the points at which a goroutine could be delayed instead, the best ones first. There are none if
+// the delay is already at a single line outside of test files. A delay with the point 0 applies to all points of its
+// goroutine.
 func (s shrinker) alternatives(ctx context.Context, choices explore.Choices, delay overlay.Delay) []uint32 {
 	var points, ofProgram []uint32
 	for _, e := range slices.Backward(s.pointsOf(ctx, choices)) {

@@ -53,11 +53,11 @@ func placeList(places []gotest.Place) string {
 }
 
 const (
-	plainRuns = 10
-	// plainTries is the number of runs after which a test that never fails needs sleeps.
+	plainRuns = 10 // the maximum number of runs
+	// plainTries is the number of runs after which runPlain gives up on a test that has never failed.
 	plainTries   = 2
-	plainFor     = 8 * time.Second  // for all runs
-	plainTimeout = 20 * time.Second // for one run
+	plainFor     = 8 * time.Second  // time limit for all runs together
+	plainTimeout = 20 * time.Second // time limit for one run
 )
 
 // WritePlain writes the program of a failure as a test file, and returns how often that test fails under plain go
@@ -144,7 +144,8 @@ func Specify(ctx context.Context, t run.Test, found program.Finding) (plaintest.
 	return f, err
 }
 
-// runPlain builds the package with the test, and runs it without the seeded scheduler, with some pauses.
+// runPlain builds the package with the test and with sleeps inserted at the given pauses, and runs the test several
+// times as ordinary Go, without the seeded scheduler.
 func (x Explainer) runPlain(
 	ctx context.Context, t run.Test, source plaintest.Source, kind program.Kind, pauses []pause,
 ) (p PlainTest, err error) {

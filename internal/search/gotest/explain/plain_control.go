@@ -15,10 +15,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// PlainBuilds has the binaries of RunPlainly, one for each package. The zero value is ready.
+// PlainBuilds caches the test binaries that RunPlainly builds, one for each package. The zero value is ready to use.
 type PlainBuilds struct{ byPackage map[string]native }
 
-// PlainControl describes the control runs for a test that fails in every simulated run.
+// PlainControl describes the control runs for a test that fails in every simulated run. They use plain go test, to show
+// whether the test also fails without the simulation.
 type PlainControl struct {
 	Test    run.Test
 	Failure *explore.Failure // the failure of the simulated runs
@@ -27,13 +28,13 @@ type PlainControl struct {
 	Folder  string // where to build a binary that Builds lacks; the caller removes the folder
 }
 
-// A test that fails in one run of five passes minControlRuns with a probability of 1 %, and a test that fails in one
-// run of twenty passes maxControlRuns with 0.6 %.
+// Bounds of the number and the time of control runs. A test that fails in one run of five passes minControlRuns runs
+// with a probability of 1 %, and a test that fails in one run of twenty passes maxControlRuns runs with 0.6 %.
 const (
 	minControlRuns, maxControlRuns = 20, 100
 
-	controlFor    = 3 * time.Second // After this time, minControlRuns are enough.
-	maxControlFor = minControlRuns * nativeTimeout
+	controlFor    = 3 * time.Second                // After this time, minControlRuns are enough.
+	maxControlFor = minControlRuns * nativeTimeout // After this time, RunPlainly gives up.
 )
 
 // RunPlainly repeats a test with plain go test until it fails, or until it has passed often enough to tell that it is
@@ -72,8 +73,8 @@ func (x Explainer) RunPlainly(ctx context.Context, c PlainControl) (rate setting
 	return rate, ctx.Err()
 }
 
-// failsWhenWarm reports whether the failure cause occurs when one process repeats the test. Repetitions run faster than
-// the first run. Other failures do not count, because a correct test may be unable to run twice in a process.
+// failsWhenWarm reports whether the test fails with cause when one process repeats it. Repetitions run faster than the
+// first run. Other failures do not count, because a correct test may be unable to run twice in a process.
 func (n *native) failsWhenWarm(ctx context.Context, t run.Test, cause *explore.Failure) bool {
 	t.Args = append(slices.Clip(t.Args), fmt.Sprint("-test.count=", maxControlRuns), "-test.failfast")
 	t.Timeout = controlFor

@@ -16,8 +16,8 @@ import (
 // concurrent calls that ops.Check has generated.
 const triesOfProgram = 3
 
-// reduceProgram returns the test that runs only the simplest program with the same failure, and the failing run. It is
-// not ok if no program has failed.
+// reduceProgram returns the test that runs only the simplest program with the same failure, and the failing run. The
+// bool is false if no program has failed.
 func reduceProgram(
 	ctx context.Context, t run.Test, found explore.Found, limit time.Duration,
 ) (run.Test, explore.Found, bool) {

@@ -67,7 +67,7 @@ func writeDelays(b *strings.Builder, title string, delays []narrative.Delay) {
 // duration says for how long a goroutine is delayed.
 func duration(d narrative.Delay) string {
 	switch {
-	case d.When == "from":
+	case d.When == "from": // the goroutine has a low priority from this line on
 		return "runs only while no other can"
 	case d.Deadline:
 		return narrative.UntilDeadline(d.Stall)

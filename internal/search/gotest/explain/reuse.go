@@ -15,7 +15,7 @@ import (
 
 // These limits bound the attempt to explain a failure by the delay that has caused another failure.
 const (
-	maxReused = 12
+	maxReused = 12 // the number of points at which a delay is tried
 	reuseFor  = 2 * time.Second
 )
 
@@ -39,7 +39,8 @@ func CanReuse(ctx context.Context, t run.Test, found explore.Found, earlier []ov
 
 func reuse(ctx context.Context, t run.Test, found explore.Found, earlier []overlay.Taken) (_ Explanation, ok bool) {
 	base := withoutDelays(found.File.Choices)
-	// A longer delay than the failure has needed would give it another kind, such as "depends on timing".
+	// Leave out delays that are longer than the failure has needed. They would change how it is classified, for example
+	// to "depends on timing".
 	earlier = slices.DeleteFunc(slices.Clone(earlier), func(d overlay.Taken) bool {
 		single, given := withDelay(nil, d.Delay), found.File.Choices
 		return needsTimers(single) && !needsTimers(given) ||

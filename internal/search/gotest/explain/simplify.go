@@ -18,10 +18,11 @@ import (
 // shrinker has the passes that follow the general shrinking of package explore.
 type shrinker struct {
 	test  run.Test
-	cause *explore.Failure
-	until time.Time // No run begins later.
+	cause *explore.Failure // the failure that each simpler run must still have
+	until time.Time        // No run begins later.
 }
 
+// late reports whether the time for shrinking is over.
 func (s shrinker) late(ctx context.Context) bool {
 	return time.Now().After(s.until) || ctx.Err() != nil
 }
@@ -71,8 +72,8 @@ func (s shrinker) dropNeedless(ctx context.Context, file, shrunk explore.File) e
 	return file
 }
 
-// dropLateDelays returns a failure without the delays that follow its failed check, if the test then hangs. There may
-// be thousands of such delays.
+// dropLateDelays handles a test that fails a check and then hangs. It returns the failure without the delays after that
+// check, of which there may be thousands.
 func (s shrinker) dropLateDelays(ctx context.Context, file explore.File) explore.File {
 	if s.test.Cluster || s.test.With != nil {
 		return file
@@ -92,7 +93,8 @@ func (s shrinker) dropLateDelays(ctx context.Context, file explore.File) explore
 	return file
 }
 
-// cutAfterAnomaly returns the failure of a workload without the choices that follow its operations, if it still fails.
+// cutAfterAnomaly handles an anomaly: a wrong history of a workload's operations. It returns the failure without the
+// choices after the last operation involved, if the test still fails.
 func (s shrinker) cutAfterAnomaly(ctx context.Context, found explore.Found) explore.File {
 	file, earlier := found.File, untilAnomaly(found.Outcome, found.File.Choices)
 	if len(earlier) < len(file.Choices) {

@@ -23,7 +23,8 @@ func TestSingleDelaysAreTriedBeforePairs(t *testing.T) {
 	require.Empty(t, fewer(explore.Choices{"a": 1}))
 }
 
-// shifting is a test whose line 9 is point 4 of its goroutine. After a delay at line 3, that line is point 5.
+// shifting is a fake test in which a delay renumbers the later points. Its line 9 is point 4 of its goroutine; after a
+// delay at line 3, that line is point 5.
 type shifting struct{ run.GoTest }
 
 func (shifting) Start(_ context.Context, _ run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {
@@ -41,6 +42,7 @@ func yieldAt(point uint32) overlay.Delay {
 	return overlay.Delay{Goroutine: 1, Point: point, Kind: overlay.Yield}
 }
 
+// renumbered moves the delay at point 5 to point 4, which is line 9 in a run without the other delay.
 func TestADelayIsTriedAloneAtItsLine(t *testing.T) {
 	s := shrinker{until: time.Now().Add(time.Hour)}
 	s.test = run.Test{Harness: shifting{}, Package: gotest.Package{Library: "/go"}}
@@ -48,6 +50,7 @@ func TestADelayIsTriedAloneAtItsLine(t *testing.T) {
 		s.renumbered(t.Context(), withDelay(withDelay(nil, yieldAt(1)), yieldAt(5))))
 }
 
+// An anomaly ends with the last operation that a workload's failure involves. Later choices cannot have caused it.
 func TestChoicesAfterAnAnomalyAreCut(t *testing.T) {
 	choices := explore.Choices{"seed": 1, "early": 1, "late": 1}
 	o := explore.Outcome{Choices: []trace.Choice{{Key: "early", At: 2}, {Key: "late", At: 3}}}

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
-// sleep is a call to insert into a source file, where a goroutine was delayed.
+// sleep is a call to insert into a source file, at the line where a goroutine was delayed, so that the failure also
+// occurs with plain go test.
 type sleep struct {
 	line   int
 	where  position
@@ -149,7 +150,8 @@ func (s sleep) find(files *token.FileSet, file *ast.File) statements {
 		case *ast.FuncLit:
 			if covers(n.Body) {
 				found.function = n.Body
-				// Forget the statement around the literal: a point at the closing brace belongs to a deferred call.
+				// Forget the statement around the literal: an operation at the closing brace belongs to a deferred
+				// call.
 				if files.Position(n.Pos()).Line < s.line {
 					found.innermost = nil
 				}
@@ -275,8 +277,9 @@ func loopBody(statement ast.Stmt) *ast.BlockStmt {
 }
 
 // deferred returns the defer statement whose call runs at the line when its function returns, or nil. If exactly one
-// defer statement calls the method, it is the result. Otherwise, at the end of a function, where only deferred calls
-// can synchronise, it picks the call that runs first, or last for a sleep after the operation.
+// defer statement calls s.method, that statement is the result. Otherwise, if the line is the closing brace of the
+// function, the delayed operation must be in some deferred call. deferred then picks the call that runs first, or the
+// call that runs last if the sleep belongs after the operation.
 func (s sleep) deferred(at statements) *ast.DeferStmt {
 	_, returns := at.innermost.(*ast.ReturnStmt)
 	ends := at.innermost == nil || returns && len(s.calls(at.innermost)) == 0

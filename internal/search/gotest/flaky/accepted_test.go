@@ -17,6 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 )
 
+// The loop repeats a test with plain go test, and a sighting is a failure that it sees. The test accepts each of
+// several failures in turn, and moves the lines of the source. All the other failures must still count as new.
 func TestAcceptedFailureHidesNoOtherFailureInTheLoop(t *testing.T) {
 	need.Unix(t)
 	module := t.TempDir()

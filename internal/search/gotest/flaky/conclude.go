@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// conclude returns the outcome of the search, and the sentence for it.
+// conclude returns the outcome of the search for one flaky test, and the text that reports it. That search consists of
+// simulated runs and of the loop, which repeats the test with plain go test.
 func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 	looped, unlooped, loopRuns := ts.loop.summary()
 	o = search.Reproduction{

@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 )
 
-// A goal is the failure that one search looks for.
+// A goal is the failure that one search looks for. Its Target is a test that is known to fail sometimes, for example
+// from the user's CI log.
 type goal struct {
 	Target
 	phase phase
@@ -18,9 +19,9 @@ type goal struct {
 // wants reports whether a failure ends the search. It implements search.Config.Wanted.
 func (g goal) wants(f explain.Finding) bool {
 	switch g.phase {
-	case otherMessage:
+	case otherMessage: // The search looks for a failure at the log's line, but with another message.
 		return g.hasOtherMessage(f)
-	case raceCheck:
+	case raceCheck: // The search looks for a data race behind a tight timeout.
 		return needsNoTiming(f) && !g.postpones(f)
 	default:
 		return g.isWanted(f) && !g.postpones(f)

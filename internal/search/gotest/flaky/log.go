@@ -59,7 +59,8 @@ func eventOf(line string) (e event, ok bool) {
 // maxClues is the number of clues (lines at which a log shows that a test may have failed) that are kept for each test.
 const maxClues = 1000
 
-// parseLog returns the innermost tests that have failed in the output of go test, with or without -v and -json.
+// parseLog returns a Target for each innermost test that has failed in the output of go test, with or without -v and
+// -json.
 func parseLog(text string) (targets []Target) {
 	streams := map[string]*stream{} // With -json, packages print at the same time. Plain text has the key "".
 	for line := range strings.Lines(text) {
@@ -126,10 +127,10 @@ func distinct(all []Target) (targets []Target) {
 	return targets
 }
 
-// A stream is the output of packages that print one after the other.
+// A stream parses a sequence of go test output in which packages print one after the other.
 type stream struct {
-	targets []Target
-	partial string // the beginning of a line whose end has not come yet
+	targets []Target // the failed tests of the packages that have ended
+	partial string   // the beginning of a line whose end has not come yet
 
 	// The fields below describe the current package, whose result line has not been read yet.
 	current string // the test that prints

@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 )
 
-// logs has outputs of go test, each with its failed test, the key of that failure, and another key.
+// logs has outputs of go test. test is the failed test, key is the key of a finding that must match the logged failure,
+// and other is a key that must not match.
 var logs = map[string]struct{ text, test, key, other string }{
 	"check": {`--- FAIL: TestA (0.00s)
     --- FAIL: TestA/x_(1) (0.00s)
@@ -123,6 +124,7 @@ var formats = map[string]func(line string) string{
 	},
 }
 
+// targetsIn returns the failures in a CI log that a search will try to reproduce.
 func targetsIn(t *testing.T, text string) ([]Target, error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "ci.log")
@@ -149,7 +151,8 @@ func TestFailuresAreReadFromLogs(t *testing.T) {
 	}
 }
 
-func TestTheFailureOfALogHasItsMessage(t *testing.T) {
+// A finding with the right key matches a logged failure only if its message matches too: same does, other does not.
+func TestALoggedFailureMatchesOnlyASimilarMessage(t *testing.T) {
 	const testify = "\n\tError Trace:\t/build/a_test.go:9\n\tError:\tReceived unexpected error:\n\t\t"
 	failed := func(text string) string {
 		return "--- FAIL: TestA (0.00s)\n    a_test.go:9: " + strings.ReplaceAll(text, "\n", "\n"+continuation) + "\n"
@@ -176,7 +179,7 @@ func TestTheFailureOfALogHasItsMessage(t *testing.T) {
 	}
 }
 
-func TestLineInSeveralEventsIsJoined(t *testing.T) {
+func TestALineSplitOverJSONEventsIsJoined(t *testing.T) {
 	var text strings.Builder
 	for _, output := range []string{"    a_test.go:9: the price", " has expired\n", "--- FAIL: TestA (0.00s)\n"} {
 		require.NoError(t, json.NewEncoder(&text).Encode(event{"output", "example.com/a", "TestA", output}))

@@ -30,24 +30,24 @@ const (
 	maxTimeouts           = 3 // This many timeouts end the loop.
 )
 
-// A looper runs the loop of plain go test for one target, in several variants, such as under load or with the race
-// detector. Its zero value has no variants, and does nothing.
+// A looper runs the loop of plain go test for one target, a test that is known to be flaky. It does so in several
+// variants, such as under load or with the race detector. Its zero value has no variants, and does nothing.
 type looper struct {
 	target   Target
 	config   search.Config
-	overlay  overlay.Overlay // has only the toolchain
+	overlay  overlay.Overlay // used only for its Go toolchain; the binaries are built without patches
 	folder   string          // for the binaries
 	variants []*variant
 	problem  error // why there are no variants
 
-	accepted  []acceptedFailure
-	known     []Target   // failures that have been examined
-	sightings []sighting // the failures that count
-	uncounted []string
-	timeouts  []sighting      // processes that have timed out, although other processes have passed
-	timedOut  int             // the number of processes in timeouts, plus those that ran beside them
-	lost      string          // the first loop.Ended.Lost
-	rounds    account.Account // counts a round that has timed out only as started
+	accepted  []acceptedFailure // the failures that accepted.yaml lists
+	known     []Target          // failures that have been examined
+	sightings []sighting        // the failures that count
+	uncounted []string          // descriptions of the failures that are artifacts of the loop
+	timeouts  []sighting        // processes that have timed out, although other processes have passed
+	timedOut  int               // the number of processes in timeouts, plus those that ran beside them
+	lost      string            // why a round has no result, from the first process that has such a round
+	rounds    account.Account   // counts a round that has timed out only as started
 }
 
 // A sighting is a failure of the loop.
@@ -65,14 +65,14 @@ func (s sighting) finding() explain.Finding {
 	}
 }
 
-// hasWanted reports whether the loop has had a failure that the target wants.
+// hasWanted reports whether the loop has had the failure that the user is looking for.
 func (l *looper) hasWanted() bool {
 	return slices.ContainsFunc(l.sightings, func(s sighting) bool { return l.target.isWanted(s.finding()) })
 }
 
 // next returns the variant whose turn it is, or nil. isFirst selects the loop's first phase, which skips the variants
-// that run the whole package. If no log says which failure is wanted, that phase continues after a failure, because the
-// user may have seen a different one.
+// that run the whole package. Unless the user has given a log that identifies the failure, that phase continues after a
+// failure, because the user may have seen a different failure.
 func (l *looper) next(isFirst bool) *variant {
 	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) >= maxTimeouts {
 		return nil
@@ -112,7 +112,7 @@ func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (sp
 	return spent
 }
 
-// endPackage ends every variant that runs all tests of the package of ended, and gives it the same reason.
+// endPackage ends every variant that runs all tests of the same package as the variant ended, with the same reason.
 func (l *looper) endPackage(ended *variant) {
 	for _, v := range l.variants {
 		if v.company == inPackage && v.binary.Package.Path == ended.binary.Package.Path {
@@ -121,7 +121,7 @@ func (l *looper) endPackage(ended *variant) {
 	}
 }
 
-// limitOf returns the time limit of a process of a variant. left is the time that the loop has for now.
+// limitOf returns the time limit of a process of a variant. left is the time that remains in this phase of the loop.
 func (l *looper) limitOf(v *variant, left time.Duration) time.Duration {
 	switch {
 	case v.company == inPackage:

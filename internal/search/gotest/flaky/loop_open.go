@@ -21,8 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// open finds the packages that have the target test, and adds their variants: the ways in which the loop repeats the
-// test with plain go test. It builds nothing. Call close after it.
+// open finds the packages that have the target, the flaky test that --flaky tries to reproduce. It adds their variants:
+// the ways in which the loop repeats the test with plain go test. It builds nothing. Call close after it.
 func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 	c := l.config
 	if c.With.IsSet() {
@@ -51,6 +51,7 @@ func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 		test := loop.Test{Package: p, Name: l.target.Test, Tags: c.Tags, Outside: c.Outside, Tree: c.Tree}
 		for _, race := range races {
 			b := &plainBinary{Test: test, race: race, oneRound: p.Ginkgo} // Ginkgo refuses -count.
+			// The company is what runs beside the test.
 			for _, company := range []company{alone, underLoad, inPackage} {
 				l.variants = append(l.variants, &variant{binary: b, company: company})
 			}
@@ -80,15 +81,16 @@ type acceptedFailure struct {
 	binary string
 }
 
-// readAccepted adds the accepted failures for a package that has been built, and gives it the vocabulary by which
-// messages are compared.
+// readAccepted adds the accepted failures for a package that has been built. It also sets the package's Vocabulary,
+// which is used to compare failure messages.
 func (l *looper) readAccepted(p *gotest.Package) {
 	p.Vocabulary = message.VocabularyOf(p.Binary)
 	// Ignore the error: the simulated search reports a damaged list of accepted failures.
 	files, _ := accept.OfTest(p.FailureFolder(search.WorkingFolder()), p.Path+"."+topOf(l.target.Test))
 	for _, file := range files {
-		// HasGuessedKey recognizes an old file by its missing machine model. A file that the loop has written has no
-		// model either, but its key is valid, because it comes from a plain run.
+		// Early versions guessed a failure's key from the test's output. HasGuessedKey recognizes their files by the
+		// missing version of the simulated machine. A file that the loop has written lacks that version too, but its
+		// key is valid, because it comes from a plain run.
 		guessed := run.HasGuessedKey(file) && settings.Read(file.Config).Loop == ""
 		l.accepted = append(l.accepted, acceptedFailure{verdict.StoredIn(*p, file, guessed), p.Binary})
 	}

@@ -14,8 +14,8 @@ import (
 // the loop that repeats it with plain go test.
 const maxLoopOutput = 60
 
-// addTo adds the failures of the loop to the result of the simulation. A failure that the simulation has also found
-// keeps the report and the file of the simulation.
+// addTo adds the failures of the loop to the result of the simulated search. A failure that the simulation has also
+// found keeps the report and the failure file from the simulation.
 func (l *looper) addTo(r *search.Result) {
 	for _, s := range l.sightings {
 		f := s.finding()
@@ -50,8 +50,8 @@ func (s sighting) isReportedAs(f explain.Finding) bool {
 	return f.Accepted == "" && targetOf(s.finding()).matches(f)
 }
 
-// summary returns the variants that have checked something, the variants that have not, each with its reason, and the
-// number of rounds.
+// summary returns the variants (ways to run the loop) that have checked something, the variants that have not, each
+// with its reason, and the number of rounds.
 func (l *looper) summary() (tried, untried []string, runs int) {
 	if l.problem != nil {
 		untried = []string{fmt.Sprintf("a loop of go test (%v)", l.problem)}

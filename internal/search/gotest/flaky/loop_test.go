@@ -16,6 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// These tests are about the loop, which repeats a test as ordinary Go, outside of the simulation. A variant is one way
+// to run the loop, such as under CPU load, and a sighting is a failure that the loop has seen.
 func TestProcessCountDependsOnLoadAndOnHowMuchTheTestSleeps(t *testing.T) {
 	computes := &loop.Ended{Took: time.Second, CPU: time.Second}
 	sleeps := &loop.Ended{Took: time.Second, CPU: time.Millisecond}
@@ -69,7 +71,7 @@ func TestSimulationLooksForEachFailureOfTheLoop(t *testing.T) {
 	require.True(t, ts.isDone())
 }
 
-func TestRaceDetectorComesBeforeLoad(t *testing.T) {
+func TestTheRaceDetectorVariantRunsBeforeTheVariantUnderLoad(t *testing.T) {
 	plain := &plainBinary{first: &loop.Ended{}}
 	all := []*variant{{binary: plain}, {binary: plain, company: underLoad}, {binary: &plainBinary{race: true}}}
 	for _, want := range []int{0, 2, 1} {
@@ -78,6 +80,8 @@ func TestRaceDetectorComesBeforeLoad(t *testing.T) {
 	}
 }
 
+// A failure without any passing run (loop.NoPass) may be caused by the loop's sandbox. It counts only if few runs have
+// failed, and the test has passed in some variant.
 func TestFewFailingRunsCountIfAnotherVariantHasPassed(t *testing.T) {
 	l, s := looper{variants: []*variant{{}}}, sighting{}
 	s.Failure, s.Artifact, s.Rate.Runs = &explore.Failure{}, loop.NoPass, 2
@@ -88,6 +92,7 @@ func TestFewFailingRunsCountIfAnotherVariantHasPassed(t *testing.T) {
 	require.False(t, l.counts(s))
 }
 
+// A round is one run of the test within a process of the loop. The account must have every round.
 func TestEveryRoundOfTheLoopIsCounted(t *testing.T) {
 	ends := rapid.SampledFrom([]loop.Ended{
 		{Passed: 1}, {Passed: 4}, {Skipped: []string{"TestA"}}, {}, {Lost: "killed"},

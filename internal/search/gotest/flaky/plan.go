@@ -55,9 +55,10 @@ func weightOf(stages ...stage) (sum float64) {
 	return sum
 }
 
-// stagesOf returns the searches for a target, the cheapest first: the race detector needs another build, and slows each
-// run down. Long delays come last, because they fail most tests that have a timeout. Flags that the user has set apply
-// to all stages, and so does --race if the log has a data race. c.Beside allows the stage with other tests.
+// stagesOf returns the searches for a target (a flaky test), the cheapest first: the race detector needs another build,
+// and slows each run down. Long delays come last, because they fail most tests that have a timeout. Flags that the user
+// has set apply to all stages, and so does --race if the user's log of the failure has a data race. c.Beside allows the
+// stage with other tests.
 func stagesOf(t Target, c search.Config) (stages []stage) {
 	race := c.Race || t.hasDataRace()
 	for _, s := range []stage{
@@ -82,13 +83,13 @@ type phase int
 
 // The phases, in their order.
 const (
-	firstLoop    phase = iota
-	firstPass          // gives each stage firstPassRuns
-	secondPass         // gives the remaining time to the stages that have used up firstPassRuns
-	lastLoop           // gives the loop the time that is still left
-	thirdPass          // looks for the failure that lastLoop has found
-	otherMessage       // explains a failure that the passes have ignored because its message differs from the log's
-	raceCheck          // looks for a data race behind a tight timeout
+	firstLoop    phase = iota // gives the loop a short first turn
+	firstPass                 // gives each stage firstPassRuns
+	secondPass                // gives the remaining time to the stages that have used up firstPassRuns
+	lastLoop                  // gives the loop the time that is still left
+	thirdPass                 // looks for the failure that lastLoop has found
+	otherMessage              // explains a failure that the passes ignored because the log has another message
+	raceCheck                 // looks for a data race behind a tight timeout
 )
 
 // firstPassRuns is how many runs a stage gets before the later ones have had any. Most failures come early.
@@ -112,7 +113,7 @@ type doneStep struct {
 	took       time.Duration
 	runs       int
 	unable     bool // The search has returned an error.
-	hasSubtest bool
+	hasSubtest bool // The search has run the subtest that it was asked for.
 }
 
 // isTried reports whether the step is a search that could run.
@@ -127,7 +128,7 @@ type plan struct {
 	found      bool // The simulation has the wanted failure.
 	onlyTiming bool // All failures of the simulation have needed the delays of a busy machine.
 	ignored    bool // A run has failed at a wanted line with another message.
-	loopOpen   bool // The loop has a variant that can use more time.
+	loopOpen   bool // The loop can use more time.
 	loopFound  bool // The loop has the wanted failure.
 }
 

@@ -18,14 +18,14 @@ import (
 
 // Options are the settings that only --flaky has.
 type Options struct {
-	Packages []string // replace the packages of a log
-	Loop     bool     // The tests also run by plain go test, and beside the other tests of their packages.
+	Packages []string // if not empty, these patterns replace the packages that a CI log names
+	Loop     bool     // Also repeat the tests with plain go test, and search them beside their packages' other tests.
 }
 
-// Search searches each target until it finds the target's failure, and prints the results. The targets share c.For. The
-// error means that some target could not be searched, or has no verdict.
+// Search searches each target, a test that is known to be flaky, until it finds the target's failure, and prints the
+// results. The targets share the time c.For. The error means that some target could not be searched, or has no verdict.
 func Search(ctx context.Context, c search.Config, o Options, targets []Target) (search.Result, error) {
-	c.Tree = cmp.Or(c.Tree, &sourcetree.Tree{Warn: c.Warn}) // The loop and the engines share it.
+	c.Tree = cmp.Or(c.Tree, &sourcetree.Tree{Warn: c.Warn}) // The runs of plain go test and the engines share it.
 	defer c.Tree.Close()
 	built := map[string]*search.Engine{} // keyed by the settings that affect the build
 	defer func() {
@@ -125,7 +125,7 @@ type ignoredFailure struct {
 	goal         goal
 }
 
-// run takes the steps that the plan chooses.
+// run runs one stage or one part of the loop after another, in the order that a plan chooses (see plan.next).
 func (ts *targetSearch) run(ctx context.Context, c search.Config, do searcher) {
 	for p := (plan{config: c}); ctx.Err() == nil; {
 		p.target, p.found, p.ignored = ts.Target, ts.isDone(), ts.ignored != nil
@@ -151,6 +151,7 @@ func (ts *targetSearch) run(ctx context.Context, c search.Config, do searcher) {
 	ts.loop.addTo(&ts.result)
 }
 
+// needsNoTiming reports whether a finding occurs without a delay during which a timer, possibly a timeout, fires.
 func needsNoTiming(f explain.Finding) bool { return f.Kind != explain.Timing }
 
 // isDone reports whether the simulation has the wanted failure.

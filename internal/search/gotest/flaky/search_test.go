@@ -17,12 +17,13 @@ import (
 var silent = search.Config{Out: io.Discard}
 
 func TestSearchEndsAtTheWantedFailure(t *testing.T) {
+	// The logged test has failed at a_test.go:9 with "got 1".
 	named, logged := Target{Test: "TestA"}, parseLog(logs["check"].text)[0]
 	for name, c := range map[string]struct {
 		target   Target
-		finding  explain.Finding // on a busy machine
+		finding  explain.Finding // what the search finds when it simulates a busy machine
 		outcome  search.Outcome
-		searches int
+		searches int // the expected number of searches
 	}{
 		"any":      {named, explain.Finding{Key: "a_test.go:3"}, search.SomeFailure, 2},
 		"accepted": {named, explain.Finding{Key: "a_test.go:3", Accepted: "harmless"}, search.NoFailure, 5},
@@ -45,7 +46,7 @@ func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 	}
 }
 
-func TestOtherMessageAtTheLineOfTheLogDoesNotEndTheSearch(t *testing.T) {
+func TestAnotherMessageAtTheLoggedLineDoesNotEndTheSearch(t *testing.T) {
 	other := explain.Finding{Key: "a_test.go:9", Message: "context deadline exceeded"}
 	wanted := explain.Finding{Key: "a_test.go:9", Message: "got 2"}
 	for outcome, withRace := range map[search.Outcome]explain.Finding{
@@ -102,6 +103,7 @@ func TestSubtestThatDoesNotRunIsNoPass(t *testing.T) {
 	}
 }
 
+// A stage is one kind of search, such as with long delays or with the race detector.
 func TestEachStageGetsSomeRunsBeforeAnyStageGetsMany(t *testing.T) {
 	var seeds []int
 	run := func(c search.Config) (search.Result, error) {
@@ -159,6 +161,7 @@ func TestSearchDoesNotPassIfOneStageCannotTell(t *testing.T) {
 	require.Equal(t, search.Undecided, r.Flaky[0].Outcome)
 }
 
+// The loop repeats the test with plain go test.
 func TestLoopTakesTurnsWithTheSearches(t *testing.T) {
 	p := plan{config: search.Config{For: time.Minute, Seeds: 10}, loopOpen: true}
 	var steps []string

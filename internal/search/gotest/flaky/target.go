@@ -24,16 +24,16 @@ type Target struct {
 	Package  string // its import path; empty if that is not known
 	Test     string // as go test prints it
 	logged   bool   // whether the target comes from a log
-	clues    []clue
-	isNoTest bool // see otherFailures
+	clues    []clue // where the log shows the failure
+	isNoTest bool   // an example, fuzz test, benchmark or whole package has failed; see otherFailures
 }
 
 // A clue is a line of source at which a log shows that a test may have failed.
 type clue struct {
-	symptom    verdict.Symptom // empty for a message, Panics for any crash, Deadlock for any hang
+	symptom    verdict.Symptom // empty for a failed check, Panics for any crash, Deadlock for any hang
 	file, line string          // The file has no folder, because go test prints none with a message.
-	// The gist of the message or of the panic. For an exit, it is the gist of the last line of output, and file is
-	// empty.
+	// The gist (the first words, without values) of the message or of the panic. For an exit, it is the gist of the
+	// last line of output, and file is empty.
 	gist      message.Gist
 	inLibrary bool // the frame belongs to the standard library
 }
@@ -130,7 +130,7 @@ func cluesOf(f explain.Finding) []clue {
 		c.file, c.line = path.Base(at[1]), at[2]
 	}
 	switch c.symptom {
-	case "", verdict.LostSlot:
+	case "", verdict.LostSlot: // a log shows a lost slot of a buffered channel as a failed check
 		c.symptom, c.gist, c.inLibrary = "", message.Of(f.Message), strings.Contains(f.Key, "/src/testing/testing.go:")
 	case verdict.Panics, verdict.FatalError:
 		c.symptom, c.gist = verdict.Panics, message.Of(f.Message)
@@ -150,7 +150,7 @@ func cluesOf(f explain.Finding) []clue {
 	return []clue{c}
 }
 
-// targetOf returns a target that wants a failure.
+// targetOf returns a target that matches the failure of a finding.
 func targetOf(f explain.Finding) Target { return Target{clues: cluesOf(f)} }
 
 func (t Target) hasDataRace() bool {

@@ -27,17 +27,18 @@ type variant struct {
 	ended   string // why the variant gets no more turns; empty while it is still running
 }
 
-// A plainBinary is an ordinary build of a test, with what its processes have shown.
+// A plainBinary is a build of a test without the overlay, with what is known from the processes that have run it.
 type plainBinary struct {
 	loop.Test
 	race bool
 
-	first   *loop.Ended // the binary's first process that has passed
+	first   *loop.Ended // the end of the binary's first process that has passed; nil before
 	problem error       // why the binary does not build
 	// took and cpu are the total real time and CPU time of the binary's processes without load. Their ratio shows how
 	// much the test sleeps.
 	took, cpu time.Duration
-	// oneRound and oneProcess are set once rounds, or processes, have disturbed each other.
+	// oneRound limits each process to one round, once rounds have disturbed each other. oneProcess allows only one
+	// process at a time, once processes have disturbed each other.
 	oneRound, oneProcess bool
 }
 
@@ -51,8 +52,9 @@ func (v *variant) String() string {
 // isUntried reports whether the variant runs the test alone, and has not run yet.
 func (v *variant) isUntried() bool { return v.company == alone && v.spent == 0 }
 
-// next returns the variant that is furthest behind its share of the time, or nil if none is open. Variants that run the
-// whole package get half a share, because they mostly run other tests.
+// next returns the variant that is furthest behind its share of the time, among those that have not ended and that
+// isOpen accepts. It returns nil if there is none. Variants that run the whole package get half a share, because they
+// mostly run other tests.
 func next(variants []*variant, isOpen func(*variant) bool) *variant {
 	open := slices.DeleteFunc(slices.Clone(variants), func(v *variant) bool {
 		return v.ended != "" || v.company == underLoad && v.binary.first == nil || !isOpen(v)

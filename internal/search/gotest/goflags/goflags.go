@@ -18,7 +18,7 @@ import (
 	"strings"
 )
 
-// Own has the flags of windtunnel test by name, and whether each takes a value.
+// Own has the flags of windtunnel test itself by name, and whether each takes a value.
 type Own map[string]bool
 
 // Translate replaces the go command's flags in args by the flags of windtunnel test. As under go test, the test binary
@@ -69,6 +69,7 @@ func testFlag(args []string) []string {
 func isArgs(arg string) bool  { return arg == "-args" || arg == "--args" }
 func isDebug(arg string) bool { return strings.HasPrefix(arg, "--debug") }
 
+// forBinary wraps each argument in --arg, which passes it to the test binary.
 func forBinary(args ...string) (flags []string) {
 	for _, arg := range args {
 		flags = append(flags, "--arg="+arg)

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
+// own lists some flags of windtunnel test itself, and whether each takes a value.
 var own = Own{"run": true, "seed": true, "parallel": true, "json": false, "race": false, "debug": false}
 
 func TestFlagsOfGoTestAreTranslated(t *testing.T) {

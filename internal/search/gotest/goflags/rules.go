@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// A rule says what becomes of a flag of the go command.
+// A rule says how windtunnel treats a flag of the go command: it translates the flag to its own flags, or refuses it.
 type rule struct {
 	isBool bool
 	// translate returns the flags that replace the go command's flag. If translate is nil or ok is false, the flag is
@@ -14,12 +14,15 @@ type rule struct {
 	advice    string // for a refusal; VALUE stands for the value of the flag
 }
 
+// renamed returns a translation to the windtunnel flag named own, with the same value.
 func renamed(own string) func(_, value string) ([]string, bool) {
 	return func(_, value string) ([]string, bool) { return []string{"--" + own + "=" + value}, true }
 }
 
+// same translates a flag to the windtunnel flag of the same name.
 func same(name, value string) ([]string, bool) { return renamed(name)(name, value) }
 
+// forBuild translates a flag to --build-flag, which passes it on to the go command's build.
 func forBuild(name, value string) ([]string, bool) {
 	return []string{"--build-flag=-" + name + "=" + value}, true
 }

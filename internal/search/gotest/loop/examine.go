@@ -29,7 +29,7 @@ type Artifact int
 // The artifacts.
 const (
 	NoArtifact Artifact = iota
-	NoPass              // The test always fails, perhaps because it is isolated.
+	NoPass              // The test always fails, perhaps because it runs in a sandbox.
 	LaterRound          // Each process fails in the same later round.
 	Collision           // The failure needs processes that run side by side.
 )
@@ -51,7 +51,8 @@ const (
 	maxSample               = 200 // processes
 	// unanimous is the number of equal results that count as "always".
 	unanimous = 20
-	risk      = 0.001
+	// A probability below risk counts as unlikely; see excludes.
+	risk = 0.001
 )
 
 // isConstant reports whether each process has failed, and in the same round.
@@ -59,8 +60,8 @@ func (s sample) isConstant() bool {
 	return s.Failed > 0 && s.Failed == s.Runs && slices.Min(s.rounds) == slices.Max(s.rounds)
 }
 
-// excludes reports whether clean processes in a row are unlikely to pass by chance, given the failure rate of the
-// sample.
+// excludes reports whether chance is ruled out if the given number of processes pass in a row, in view of the failure
+// rate of the sample.
 func (s sample) excludes(clean int) bool {
 	return math.Pow(float64(s.Runs)/float64(s.Runs+clean), float64(s.Failed)) < risk
 }
@@ -72,7 +73,7 @@ type examiner struct {
 }
 
 // take runs processes until the given number of them have had the failure, or the time is over. It allows more time
-// while isOpen is true.
+// while isOpen reports that the sample is not conclusive yet.
 func (x examiner) take(m Mode, failures int, isOpen func(sample) bool) (s sample) {
 	x.repeat(m, func(e Ended) bool {
 		s.Runs, s.passed, s.took = s.Runs+1, s.passed+e.Passed, s.took+e.Took/time.Duration(m.Processes)
@@ -125,7 +126,7 @@ func (s *Sighting) compareRounds(again sample) account.Outcome {
 }
 
 // tryAlone makes the control runs for a failure of processes that ran side by side: it runs one process at a time,
-// while spinning keeps the CPUs busy.
+// while busy loops occupy the CPUs as the other processes did.
 func (x examiner) tryAlone(s *Sighting, beside sample) account.Outcome {
 	alone := s.Mode
 	alone.Processes, alone.Spins = 1, true

@@ -10,12 +10,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// A loop runs a test many times as ordinary Go. Each process runs it for some rounds. An artifact is a failure that the
+// loop itself has caused, for example by running processes side by side.
 func TestControlRunsTellFlakesFromArtifacts(t *testing.T) {
 	for name, c := range map[string]struct {
 		passed, round int // rounds that passed before the first failing process; the round in which it failed
 		fails         func(m Mode, process, round int) bool
 		artifact      Artifact
-		needs         string
+		needs         string // a regular expression for the notes on what the failure may need
 	}{
 		"by chance":    {9, 3, func(_ Mode, p, r int) bool { return (p+r)%7 == 0 }, NoArtifact, `^$`},
 		"always":       {0, 1, func(Mode, int, int) bool { return true }, NoPass, `none of 21 runs has passed`},

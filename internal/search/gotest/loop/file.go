@@ -20,7 +20,8 @@ import (
 
 const recordVersion = 1
 
-// Record is what a failure file keeps, in place of a schedule, if the failure occurred in a loop of plain go test.
+// Record is what a failure file keeps, in place of a schedule, if the failure occurred in a loop: repeated runs of the
+// test as ordinary Go, without the simulator.
 type Record struct {
 	Version int `json:"version"`
 	Mode
@@ -29,8 +30,8 @@ type Record struct {
 	Binary string `json:"binary,omitempty"`
 }
 
-// File returns the failure file of a sighting, and copies the test binary to the user's cache. An error means only
-// that the copy failed: the returned file is still valid.
+// File returns the failure file for a failure that the loop has seen, and copies the test binary to the user's cache.
+// An error means only that the copy failed: the returned file is still valid.
 func (t Test) File(s Sighting) (explore.File, error) {
 	hash, err := keep(t.Package.Binary)
 	id := verdict.IdentityOf(t.Package, s.Failure)
@@ -49,7 +50,7 @@ func (t Test) File(s Sighting) (explore.File, error) {
 	return file, err
 }
 
-// RecordOf returns the record of a file that has one.
+// RecordOf returns the Record in a failure file, which must come from a loop.
 func RecordOf(file explore.File) (r Record, _ error) {
 	switch err := settings.Decode(settings.Read(file.Config).Loop, &r); {
 	case err != nil:
@@ -64,7 +65,7 @@ func RecordOf(file explore.File) (r Record, _ error) {
 	return r, nil
 }
 
-// KeptBinary returns the path of the binary that has failed. It is not ok if this user's cache does not have it.
+// KeptBinary returns the path of the binary that has failed. ok is false if this user's cache does not have it.
 func (r Record) KeptBinary() (path string, ok bool) {
 	folder, err := keptFolder()
 	// r.Binary may come from another machine. Matching it against the listing rejects a path outside the folder.
@@ -82,7 +83,7 @@ func keptFolder() (string, error) {
 	return filepath.Join(cache, "loops"), err
 }
 
-// maxKept is the number of binaries in the cache.
+// maxKept is the maximum number of binaries in the cache.
 const maxKept = 8
 
 // keep copies a binary to the cache, removes the oldest binaries there, and returns the name of the copy.

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestAStoredFailureOfThePlainRunOpens(t *testing.T) {
+// The first stored format of a plain run's failure must stay readable.
+func TestStoredPlainRunFailureCanBeRead(t *testing.T) {
 	file, err := explore.ReadFile("../../../../cmd/windtunnel/testdata/plain/run-v1.json")
 	require.NoError(t, err)
 	record, err := RecordOf(file)

@@ -30,6 +30,7 @@ func (t *tail) Reset()         { t.text = nil }
 func (t *tail) String() string { return string(t.text) }
 
 var (
+	// framing matches a line with which go test starts, continues or ends a test, and captures the top-level test.
 	framing  = regexp.MustCompile(`^(?:=== (?:RUN|CONT|NAME) +|--- (?:PASS|FAIL|SKIP): )([^/\s]*)`)
 	skipLine = regexp.MustCompile(`--- SKIP: (\S+)`)
 )

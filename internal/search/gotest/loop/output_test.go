@@ -18,6 +18,7 @@ func TestOutputNamesTheFailureOfItsTest(t *testing.T) {
 	source := "t.Log(1)\nt.Fatal(err)\nexpect(t, 3)\n"
 	require.NoError(t, os.WriteFile(filepath.Join(module, "a_test.go"), []byte(source), 0o600))
 	test := Test{Name: "TestA", Package: gotest.Package{Module: module, Folder: module, Library: "/go/src"}}
+	// Fragments of the output of go test. "@" stands for the folder of the module.
 	const (
 		run, passed, failed = "=== RUN   TestA\n", "--- PASS: TestA (0.00s)\n", "--- FAIL: TestA (0.00s)\n"
 		log, check, helper  = "    @/a_test.go:1: one\n", "    @/a_test.go:2: two\n", "    @/a_test.go:3: three\n"
@@ -29,9 +30,9 @@ func TestOutputNamesTheFailureOfItsTest(t *testing.T) {
 		raced = "=== NAME  TestA\n    /go/src/testing/testing.go:9: race detected during execution of test\n"
 	)
 	for name, c := range map[string]struct {
-		wholePackage bool
-		output, key  string
-		passed       int
+		wholePackage bool   // all tests of the package have run, and not only TestA
+		output, key  string // key is the wanted key of TestA's failure, or "" for no failure
+		passed       int    // the wanted number of rounds (repetitions of TestA) that have passed
 	}{
 		"check":          {false, run + passed + run + log + helper + check + log + failed, "a_test.go:2", 1},
 		"helper":         {false, run + helper + log + failed, "a_test.go:3", 0},

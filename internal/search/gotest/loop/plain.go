@@ -10,15 +10,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 )
 
-// Whole is what a process of the plain run has shown, beyond the test that Test.Name selects.
+// Whole is what a process of the plain run, which runs all tests of a package, has shown beyond the test that Test.Name
+// selects.
 type Whole struct {
 	Failures []verdict.TestFailure
-	EndedBy  string          // see verdict.PlainRun.Failures
-	View     sourcetree.View // where the process has run
+	EndedBy  string          // the test that kept the process from running the other tests, or ""
+	View     sourcetree.View // the view of the source tree in which the process has run
 	Refused  []string        // the connections that the firewall has refused
 }
 
-// IsPlain reports whether the mode is that of the plain run of a search.
+// IsPlain reports whether the mode repeats the plain run of a search.
 func (m Mode) IsPlain() bool { return m.Run != "" }
 
 // timeout returns the value of -test.timeout.
@@ -44,8 +45,8 @@ func (e Ended) HasPassed(test string) bool {
 	return strings.Contains(e.Output, "--- PASS: "+test+" (")
 }
 
-// readRefused returns the failures of a process of the plain run that was refused a write or a connection. The exit
-// code of such a process is not known.
+// readRefused returns the failures of a process of the plain run that the firewall has refused a write or a connection.
+// The exit code of such a process is not known, so failures that consist only of an exit are left out.
 func (t Test) readRefused(output string, view sourcetree.View) Ended {
 	e := t.readPlain(view.UserPaths(output), false)
 	e.Failures = withoutExits(e.Failures)

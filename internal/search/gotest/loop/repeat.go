@@ -27,10 +27,10 @@ type Ended struct {
 	Skipped []string         // the tests and subtests that have skipped themselves
 	Failure *explore.Failure // nil if there is none
 	Output  string           // the output of the round that has failed
-	// Lost says why the last round has no result, if that may or may not be the fault of the test.
+	// Lost says why the last round has no result, in cases where it is unclear whether the test is to blame.
 	Lost      string
 	Took, CPU time.Duration
-	Whole     // only if Mode.IsPlain
+	Whole     // what the package's other tests have shown; only if Mode.IsPlain
 
 	skippedRounds int
 }
@@ -40,7 +40,7 @@ func (e Ended) TimedOut() bool {
 	return e.Failure != nil && verdict.SymptomOf(e.Failure) == verdict.OutOfSteps
 }
 
-// Account returns the rounds of the process. A failing round counts only as started: the caller judges it.
+// Account returns the account of the process's rounds. A failing round counts only as started: the caller judges it.
 func (e Ended) Account() account.Account {
 	a := account.Account{Started: e.Passed, Passed: e.Passed}.Plus(account.OfAside(account.Skipped, e.skippedRounds))
 	switch {

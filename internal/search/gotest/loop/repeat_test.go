@@ -18,7 +18,8 @@ import (
 
 const endVariable = "WINDTUNNEL_LOOP_END"
 
-// TestEndsAsAsked is the test that the loop repeats.
+// TestEndsAsAsked is a helper that the test below runs repeatedly in a child process. It ends in the way that
+// endVariable names.
 func TestEndsAsAsked(t *testing.T) {
 	end := os.Getenv(endVariable)
 	if end == "skip" {
@@ -63,7 +64,9 @@ func TestEachEndOfAProcessHasAResult(t *testing.T) {
 	}
 }
 
-func TestSignalAmongOtherTestsIsNoPass(t *testing.T) {
+// When the whole package runs, a signal during the watched test leaves the run without a result (Lost). A signal during
+// a later test does not.
+func TestSignalDuringTheTestIsNotAPass(t *testing.T) {
 	test, m := Test{Name: "TestA"}, Mode{WholePackage: true}
 	const begun = "=== RUN   TestA\n"
 	require.Contains(t, test.readSignaled(m, begun, syscall.SIGTERM).Lost, "terminated")

@@ -17,10 +17,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// Mode says how a test is repeated. Failure files store it.
+// Mode says how a test is repeated in a loop, which runs it many times as ordinary Go. Failure files store it.
 type Mode struct {
 	Race      bool `json:"race,omitempty"`
-	Rounds    int  `json:"rounds"`    // rounds per process; with 0, the number varies
+	Rounds    int  `json:"rounds"`    // how often a process runs the test (-count); with 0, the number varies
 	Processes int  `json:"processes"` // the number of processes that run side by side
 	// WholePackage runs all tests of the package. Failures of the other tests do not count.
 	WholePackage bool     `json:"whole_package,omitempty"`
@@ -28,8 +28,8 @@ type Mode struct {
 	Skip         string   `json:"skip,omitempty"`  // the value of -skip
 	Args         []string `json:"args,omitempty"`  // the flags of the tests themselves
 	Spins        bool     `json:"spins,omitempty"` // The caller keeps all CPUs busy meanwhile.
-	// Run is the value of -run in the plain run of a search, and empty in a loop. Such a process is the same as under
-	// go test, and the failures of all of its tests are read.
+	// Run is the value of -run in the plain run of a search (one ordinary go test of the package), and empty in a loop.
+	// A process with Run is the same as under go test, and the failures of all of its tests are read.
 	Run string `json:"run,omitempty"`
 }
 
@@ -43,7 +43,7 @@ type Test struct {
 	Timeout time.Duration    // the value of -timeout; 0: the default of go test
 	Log     string           // the file for -test.testlogfile; may be empty
 
-	SharesNetwork bool // see sandbox.Sandbox
+	SharesNetwork bool // The processes get no network namespace; see sandbox.Sandbox.
 }
 
 // Plain returns an overlay with only the user's own -overlay from GOFLAGS, so that the go command reuses what go test
@@ -57,7 +57,7 @@ func Plain(ctx context.Context) (overlay.Overlay, error) {
 	return overlay.Overlay{Toolchain: toolchain, File: gotool.Defaults(toolchain.Flags).Value("overlay")}, err
 }
 
-// Build returns the test with a binary at a path.
+// Build compiles the test to the path binary, and returns the test with that binary.
 func (t Test) Build(ctx context.Context, o overlay.Overlay, race bool, binary string) (Test, error) {
 	if !t.Outside && sandbox.Check() != nil {
 		return t, sandbox.Check()
@@ -68,6 +68,7 @@ func (t Test) Build(ctx context.Context, o overlay.Overlay, race bool, binary st
 	return t, o.Build(ctx, folder, pattern, binary, flags...)
 }
 
+// top returns the name of the top-level test.
 func (t Test) top() string { return strings.Split(t.Name, "/")[0] }
 
 // simulated returns the test as a search names and selects it.

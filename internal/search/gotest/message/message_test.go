@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Two failure messages count as different if their words differ, but not if only values such as numbers and paths
+// differ.
 func TestMessagesDifferInWordsButNotInValues(t *testing.T) {
 	testify := func(folder, err string) string {
 		return "\nError Trace:\t" + folder + "/a_test.go:9\n" + folder + "/b_test.go:3\n" +

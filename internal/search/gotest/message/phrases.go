@@ -15,7 +15,7 @@ var (
 	token = regexp.MustCompile("[][{}]|[^][{}\\s\\p{Z}\"'`,:;=()<>*&!?]+")
 	// escape matches an escape sequence in a quoted text, as in JSON that was printed with %q.
 	escape = regexp.MustCompile(`\\["nt]`)
-	// wordForm matches three or more letters. Random values often contain a shorter word.
+	// wordForm matches three or more letters. Shorter words do not count, because random values often contain them.
 	wordForm = regexp.MustCompile(`^\pL[\pL._-]+\pL$`)
 	// constant matches the values that are written as words: booleans, nil, and the parts of a date.
 	constant = regexp.MustCompile(`^(true|false|nil|null|(time\.)?(Jan(uary)?|Feb(ruary)?|Mar(ch)?|Apr(il)?|May|` +
@@ -56,7 +56,7 @@ func (v *Vocabulary) Phrases(text string) string {
 				if depth == 0 {
 					endPhrase()
 				}
-			case isQuoted && depth == 0 && sign == "": // a value, as in Words
+			case isQuoted && depth == 0 && sign == "": // a quoted value, which the function Words omits, too
 			case isWord[word] || wordForm.MatchString(word) && !constant.MatchString(word) && v.has(word):
 				isWord[word], words = true, append(words, word)
 			}

@@ -9,8 +9,9 @@ import (
 	"unicode"
 )
 
-// Values has the values of a message by their slots. A slot is named after the word before it, so a value keeps its
-// slot if a list before it grows. All values of a list share one slot, and are sorted.
+// Values has the values, such as numbers, in the message of a failed test. Its keys are slots, which identify a
+// position in the message. A slot is named after the word before it, so a value keeps its slot if a list before it
+// grows. All values of a list share one slot, and are sorted.
 type Values map[string]string
 
 var (
@@ -41,7 +42,8 @@ func (v *Vocabulary) Values(text string) Values {
 	return values
 }
 
-// addValues adds the values of a line to their slots. sign is that of the line in a diff.
+// addValues adds the values of a line to their slots. sign is "-" or "+" if a diff removes or adds the line, and
+// otherwise empty.
 func (v *Vocabulary) addValues(slots map[string][]string, sign, line string) {
 	word, count, depth := sign, 0, 0 // word is the latest word outside of brackets, and count the values after it.
 	slot := ""

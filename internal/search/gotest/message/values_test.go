@@ -12,7 +12,7 @@ func TestMessagesMatchIfTheyDifferOnlyInValuesThatVariedBefore(t *testing.T) {
 	}
 	diff := func(views string) string { return "(-want +got):\n  Account{\n- Views: 2,\n+ Views: " + views + ",\n}" }
 	for _, c := range []struct {
-		first, second, now string
+		first, second, now string // the messages of two earlier failures, and of the present failure
 		isSame             bool
 	}{
 		{"1 sales, want 2", "1 sales, want 2", "100 sales, want 2", false},

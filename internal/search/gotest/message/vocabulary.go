@@ -9,8 +9,9 @@ import (
 	"unicode"
 )
 
-// A Vocabulary has the words of a program. A word that a message has and its program lacks was made at run time, so it
-// is a value, such as a random name. It is safe for concurrent use, and the nil Vocabulary has all words.
+// A Vocabulary has the words that occur in a program's binary. If a word of a message is not among them, it was made at
+// run time, so it is a value, such as a random name. A Vocabulary is safe for concurrent use, and the nil Vocabulary
+// has all words.
 type Vocabulary struct{ text func() string }
 
 // VocabularyOf returns the vocabulary of an executable file, which it reads at the first use.
@@ -51,7 +52,8 @@ func (v *Vocabulary) has(word string) bool {
 		func(part string) bool { return !strings.Contains(v.text(), part) })
 }
 
-// Form returns the Gist of a message as a line, without single letters and without the words that the program lacks.
+// Form returns the wording of a message's first lines (see Gist) as one line, without single letters and without the
+// words that the program lacks. Messages that differ only in their values have the same form.
 func (v *Vocabulary) Form(text string) string {
 	var g Gist
 	for line := range strings.Lines(text) {

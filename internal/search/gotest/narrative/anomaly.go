@@ -15,15 +15,15 @@ import (
 // of these operations. The events are ordered by time.
 type Anomaly []trace.Event
 
-// An Anomaly has at most this many messages from the beginning of its earliest operation, and as many from its end.
+// An Anomaly has at most this many of the first messages during its earliest operation, and as many of the last.
 const maxAnomalyMessages = 12
 
 // aftermath is how long after a failed operation the events of its server are still included. The server may retry
 // after its client has gone.
 const aftermath = 10 * time.Millisecond
 
-// withAnomaly returns a copy of a trace with the operations, the earliest first. The events of its Anomaly are marked
-// as relevant.
+// withAnomaly returns a copy of a trace with notes added for the involved operations, which must be ordered with the
+// earliest first. The events that belong to the Anomaly are marked as relevant.
 func withAnomaly(events []trace.Event, involved []records.Operation) []trace.Event {
 	if len(involved) == 0 {
 		return events
@@ -74,7 +74,7 @@ func anomalyOf(events []trace.Event, involved []records.Operation) (a Anomaly) {
 	return a
 }
 
-// Essential returns the anomaly without the messages that have arrived.
+// Essential returns the anomaly without its events of sending and delivery. Lost messages stay.
 func (a Anomaly) Essential() Anomaly {
 	return slices.DeleteFunc(slices.Clone(a), func(e trace.Event) bool {
 		return e.Kind == trace.Send || e.Kind == trace.Deliver

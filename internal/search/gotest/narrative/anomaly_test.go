@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
+// An Anomaly lists operations of a workload that contradict each other, with the faults and messages around the
+// earliest.
 func TestAnAnomalyHasWhatHappensDuringItsEarliestOperation(t *testing.T) {
 	const s = time.Second
 	events := []trace.Event{

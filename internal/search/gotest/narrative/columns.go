@@ -13,7 +13,8 @@ import (
 var (
 	// listItem matches up to the next comma outside of a string.
 	listItem = regexp.MustCompile(`(?:'[^']*'|[^,])+`)
-	// itemColumn matches the column of an item, after the beginning of the statement and the name of the table.
+	// itemColumn matches the column in an item (a comma-separated part of a statement). It skips the beginning of the
+	// statement and the name of the table.
 	itemColumn = regexp.MustCompile(`(?is)^\s*(?:update\s.*?\sset\s+|select\s+|insert\s[^(]*\()?(?:[^\s='(]+\.)?` +
 		"[\"`]?" + `([\pL_][\pL\d_]*)`)
 	// listEnds matches the item with the last column of a SELECT or an INSERT.
@@ -26,8 +27,8 @@ const maxNamedColumns = 3
 // wordsOf returns the words of a message that may name tables or columns, in lower case.
 func wordsOf(message string) []string { return namePattern.FindAllString(strings.ToLower(message), -1) }
 
-// namedColumns splits a statement at its commas, and returns the indexes of the first items whose columns are among
-// some words.
+// namedColumns splits a statement at its commas, and returns the indexes of the first items whose column is one of
+// words.
 func namedColumns(statement string, words []string) (items []string, named []int) {
 	items = listItem.FindAllString(statement, -1)
 	for i, item := range items {
@@ -39,8 +40,8 @@ func namedColumns(statement string, words []string) (items []string, named []int
 	return items, named
 }
 
-// shortened returns the text and the result for the columns of a report. Both keep the columns that the failure names,
-// with their values.
+// shortened returns the statement and its result, shortened to fit a report's table. Both keep the SQL columns that the
+// failure's message names, with their values.
 func (s Statement) shortened() (text, result string) {
 	if s.message == "" {
 		return shorten(s.Text, maxStatementWidth), shorten(s.Result, maxResultWidth)
@@ -60,7 +61,8 @@ func (s Statement) shortened() (text, result string) {
 	return shortenList(s.Text, named, maxStatementWidth), shortenList(s.Result, namedCells, maxResultWidth)
 }
 
-// shortenList reduces a text that is wider than width to its first and last items, and those with some indexes.
+// shortenList reduces a comma-separated text that is wider than width to its first and last items, and the items whose
+// indexes are in keep.
 func shortenList(text string, keep []int, width int) string {
 	items := listItem.FindAllString(text, -1)
 	if len(keep) == 0 || len(items) < 3 || utf8.RuneCountInString(text) <= width {

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// A report shortens a long SQL statement, but keeps the column that the failure message names: here, stock.
 func TestALongStatementKeepsTheNamedColumn(t *testing.T) {
 	around := func(other, named string) string {
 		return strings.Repeat(other+", ", 20) + named + strings.Repeat(", "+other, 20)

@@ -18,7 +18,8 @@ const MaxDelays = 12
 // Delay describes where a goroutine is delayed.
 type Delay struct {
 	Goroutine string `json:"goroutine"` // named after the function that it runs
-	// When is "before" or "after" the line, or "from" for a goroutine that is started there and delayed everywhere.
+	// When is "before" or "after" the line, or "from" for a goroutine that is started at the line and has a low
+	// priority throughout.
 	When string `json:"when"`
 	gotest.Place
 	Origin   Origin `json:"origin,omitempty"`
@@ -33,8 +34,8 @@ type Delay struct {
 	FileOperation string `json:"file_operation,omitempty"`
 	// WithinCall reports that the delay comes between two operations of the function Operation.
 	WithinCall bool `json:"-"`
-	// Timers reports that timers fire meanwhile, for at most Stall. Otherwise the goroutine continues when no other can
-	// run.
+	// Timers reports that timers fire during the delay, for at most Stall. Otherwise the goroutine continues when no
+	// other goroutine can run.
 	Timers bool          `json:"timers"`
 	Stall  time.Duration `json:"stall_ns,omitempty"`
 	// Deadline reports that the goroutine continues when a timer of its own has fired. That timer is due after Stall.
@@ -42,7 +43,7 @@ type Delay struct {
 
 	Excerpt []string `json:"excerpt,omitempty"` // the numbered lines around the line
 	Pass    int      `json:"-"`                 // how often goroutines had passed the line before
-	// Lasted is the virtual time that has passed during the delay. Beside goroutines that poll, it can be long.
+	// Lasted is the virtual time that has passed during the delay. It can be long if other goroutines poll meanwhile.
 	Lasted time.Duration `json:"-"`
 }
 
@@ -65,7 +66,7 @@ const maxCallers = 3
 func (t storyteller) delays(r overlay.Result) (delays []Delay) {
 	for _, taken := range r.Delays {
 		operation, at := t.Package.Site(taken.Stack)
-		if taken.Point == 0 {
+		if taken.Point == 0 { // Point 0 stands for the goroutine's start.
 			operation, at = t.Package.CallSite(taken.Stack)
 		}
 		d := Delay{

@@ -14,9 +14,9 @@ const (
 	decisive   rank = iota // a delay, or the failure
 	closest                // the closest rival of a delay, or a wait that never ends
 	adjacent               // what the delayed goroutine does just before and after its delay
-	supporting             // a further rival, the test's line that leads to one, or what the failure has seen
+	supporting             // a further rival, the test's line that leads to a rival, or what the failure has seen
 	remote                 // a more distant rival, or a line that the passing run never reaches
-	background
+	background             // any other step
 )
 
 // The short form of a report takes steps in the order of their rank. It takes steps of any rank until it has

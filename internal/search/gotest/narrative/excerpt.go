@@ -46,7 +46,7 @@ func excerpt(at overlay.Frame) (numbered []string) {
 // selectCase is a case of a select statement.
 type selectCase struct {
 	line, last int   // the first and last lines of the clause
-	number     int32 // See shm.Operation.Case.
+	number     int32 // n for the nth send, -n for the nth receive, 0 for default; see shm.Operation.Case
 }
 
 // selectCases returns the cases of the select statement that begins at a line, or has a case there.
@@ -97,6 +97,7 @@ func (c selectCase) chosenBy(e event) bool {
 	case e.closed:
 		return c.line == e.Line
 	}
+	// Otherwise the case was chosen if the goroutine's next operation is in its body.
 	return slices.ContainsFunc(e.following, func(f overlay.Frame) bool {
 		return f.Function == e.Function && c.line < f.Line && f.Line <= c.last
 	})

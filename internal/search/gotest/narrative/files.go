@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// fileText describes an operation on files, as overlay.Taken.File has it: "rename ./a to ./b".
+// fileText describes an operation on files: "rename ./a to ./b". file has the name of the operation and then its paths,
+// like overlay.Taken.File.
 func fileText(file []string) string {
 	if len(file) == 0 {
 		return ""

@@ -12,12 +12,14 @@ import (
 // A goroutine of WaitGroup.Go calls Done after the program's function has returned, so that point has no line of the
 // program. A delay there is shown at the line that has started the goroutine.
 
-// EndsGoroutine reports whether the operation of a gotest.Package.Site is the end of a goroutine of WaitGroup.Go.
+// EndsGoroutine reports whether an operation, as gotest.Package.Site returns it, is the call of Done at the end of a
+// goroutine of WaitGroup.Go.
 func EndsGoroutine(operation string) bool {
 	return strings.HasPrefix(operation, "sync.(*WaitGroup).Go.func")
 }
 
-// withStartLines returns a run in which the stack of each such delay continues with the call of WaitGroup.Go.
+// withStartLines returns a copy of a run in which each delay at the end of a goroutine of WaitGroup.Go has a longer
+// stack: the frames that have called WaitGroup.Go are appended.
 func (t narrator) withStartLines(r overlay.Result) overlay.Result {
 	for i, d := range r.Delays {
 		if _, at := t.Package.Site(d.Stack); d.Point == 0 || at.File != "" {
@@ -27,7 +29,7 @@ func (t narrator) withStartLines(r overlay.Result) overlay.Result {
 		if operation, _ := t.Package.Site(d.Stack); !EndsGoroutine(operation) {
 			continue
 		}
-		d.Cut = true // The added frames must not name the goroutine.
+		d.Cut = true // Mark the stack as cut, so that its outermost frame is not taken for the goroutine's function.
 		r.Delays, r.Operations, r.Stacks = slices.Clone(r.Delays), slices.Clone(r.Operations), maps.Clone(r.Stacks)
 		id := slices.Max(slices.Collect(maps.Keys(r.Stacks))) + 1 // Other goroutines share the original stack.
 		r.Delays[i], r.Stacks[id] = d, d
@@ -40,8 +42,8 @@ func (t narrator) withStartLines(r overlay.Result) overlay.Result {
 	return r
 }
 
-// startOf returns the stack of the last operation before a goroutine was started, from the line of the program on. It
-// is nil if the run has no log of its operations.
+// startOf returns the stack of the call that has started a goroutine, without the innermost frames that are outside the
+// program. It is nil if the run has no log of its operations.
 func (t narrator) startOf(r overlay.Result, goroutine uint32) []overlay.Frame {
 	started := slices.IndexFunc(r.Operations, func(o shm.Operation) bool {
 		return o.Action == shm.IsWoken && o.Goroutine == goroutine

@@ -64,7 +64,8 @@ func (t narrator) machineFaults(r overlay.Result, source gotest.Source) []Machin
 // IsThreadDelay reports whether the fault has delayed a thread of an installed program.
 func (f MachineFault) IsThreadDelay() bool { return f.Kind == nodes.DelayedThread }
 
-// HasDisksToKeep reports whether a node has lost power whose disk is worth keeping; see nodes.Run.Keep.
+// HasDisksToKeep reports whether a node other than an SQL database has lost power or disk changes. The disks of such
+// nodes are saved for the user to inspect; see nodes.Run.Keep.
 func (a Narrative) HasDisksToKeep() bool {
 	return slices.ContainsFunc(a.Machines, func(f MachineFault) bool {
 		return (f.Kind == nodes.PowerCut || len(f.Lost) > 0) && !f.onDatabase

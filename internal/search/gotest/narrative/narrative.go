@@ -17,16 +17,15 @@ type Narrative struct {
 	Machines []MachineFault
 	Anomaly  Anomaly // empty unless a workload has failed
 	Steps    []Step  // the operations that race, or lead to the failure
-	// Rivals are the operations that overtake a delayed goroutine, in this run or in the passing one. Without a passing
-	// run, they are the operations of the failing goroutine that may have come too late.
+	// Rivals are the operations that overtake a delayed goroutine, in this run or in the passing run that Compare is
+	// given. Without a passing run, they are the operations of the failing goroutine that may have come too late.
 	Rivals []Rival
 	// Suspects are, in a run without delays, the operations of other goroutines on which the last operations of the
 	// failing goroutine depend. A delay at one of them is likely to make the test pass.
 	Suspects []overlay.Taken
 	Passing  *Passing // nil until Compare is called
-	Notes    []string // what the test wanted from outside: "refused tcp 192.0.2.1:80"
-	// NoTimeout reports that Compare has found a race that needs timers to fire, but that none of these timers is a
-	// timeout.
+	Notes    []string // what the test has tried to use outside the simulation: "refused tcp 192.0.2.1:80"
+	// NoTimeout reports that Compare has found a race during which only tickers or pauses expire, and no timeout.
 	NoTimeout bool
 	// OwnTimer is the line of a sleep or timeout in the test after which the test checks its result too early. Compare
 	// sets it if it finds such a line.
@@ -135,7 +134,8 @@ func (a *Narrative) Compare(r overlay.Result) {
 	}
 }
 
-// storyteller returns a storyteller that has the same names for the goroutines of several runs.
+// storyteller returns a storyteller, which turns events into the steps of a report. It gives a goroutine the same name
+// in all of the runs.
 func (t narrator) storyteller(runs ...overlay.Result) storyteller {
 	var points []overlay.Taken
 	for _, r := range runs {

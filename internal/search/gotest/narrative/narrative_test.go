@@ -9,12 +9,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// sample returns a narrator, which describes runs, for the test TestX of an example package.
 func sample() narrator {
 	return narrator{gotest.Package{
 		Path: "example.com/m/queue", Folder: "/m/queue", Module: "/m", Library: "/go/src",
 	}, "TestX"}
 }
 
+// A delay inside net.memorySent, the overlay's hook after a send, is described as after the operation. Without that
+// frame, it is described as before the operation.
 func TestGoroutinesAreDelayedAfterTheyHaveSent(t *testing.T) {
 	sent := overlay.Taken{Delay: overlay.Delay{Goroutine: 1, Point: 3, Kind: overlay.Yield}, Stack: []overlay.Frame{
 		{Function: "net.memorySent", File: "/go/src/net/memory.go", Line: 1},
@@ -26,7 +29,7 @@ func TestGoroutinesAreDelayedAfterTheyHaveSent(t *testing.T) {
 	require.Equal(t, "before", sample().narrate(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
 }
 
-func TestDelayAtTheEndOfACancellationFollowsIt(t *testing.T) {
+func TestADelayInTheUnlockOfCancelCountsAsAfterTheCancellation(t *testing.T) {
 	for innermost, want := range map[string]bool{"sync.(*Mutex).Lock": false, "sync.(*Mutex).Unlock": true} {
 		d := overlay.Taken{Stack: []overlay.Frame{{Function: innermost}, {Function: "context.(*cancelCtx).cancel"}}}
 		require.Equal(t, want, DelayedAfter(d, "context.WithCancel.func1"), innermost)
@@ -34,6 +37,7 @@ func TestDelayAtTheEndOfACancellationFollowsIt(t *testing.T) {
 }
 
 func TestGoroutinesAreNamedAfterTheirCode(t *testing.T) {
+	// ofTest returns an event of a test's goroutine. cut says that its stack lacks the outer frames.
 	ofTest := func(goroutine uint32, cut bool, functions ...string) overlay.Taken {
 		taken := overlay.Taken{
 			Delay: overlay.Delay{Goroutine: goroutine, Point: 1}, Function: "testing.(*T).Run.gowrap1", Cut: cut,

@@ -22,7 +22,7 @@ func Points(r overlay.Result) []overlay.Taken {
 	return points
 }
 
-// PointsBeforeFailure is Points without those that follow the first failed check.
+// PointsBeforeFailure is like Points, but ends before the first failed check of the test.
 func PointsBeforeFailure(r overlay.Result) []overlay.Taken {
 	points := Points(r)
 	if at := slices.IndexFunc(points, func(p overlay.Taken) bool { return failsCheck(p.Stack) }); at >= 0 {
@@ -50,9 +50,9 @@ func failsCheck(stack []overlay.Frame) bool {
 // pointID identifies a point in all runs of a test.
 type pointID struct{ goroutine, number uint32 }
 
-// operationsOf returns the log of a run with its stacks. A run with nodes has no log, so the log is derived from its
-// events. Events name no objects, and a delayed operation is assumed to take place just before the next operation of
-// its goroutine.
+// operationsOf returns the log of a run's operations, and their stacks. A run with nodes has no such log, so the log is
+// derived from its events. Events do not say which lock or channel an operation uses, and a delayed operation is
+// assumed to take place just before the next operation of its goroutine.
 func operationsOf(r overlay.Result) ([]shm.Operation, map[uint32]overlay.Taken) {
 	if len(r.Operations) > 0 {
 		return r.Operations, r.Stacks

@@ -34,7 +34,7 @@ func (t narrator) events(points []overlay.Taken, names map[uint32]string) []trac
 	return events
 }
 
-// pointText says where a goroutine synchronised. It is not ok if that is no line of the program.
+// pointText says where a goroutine synchronised. ok is false if that is not a line of the program.
 func (t narrator) pointText(point overlay.Taken) (text string, ok bool) {
 	operation, at := t.Package.CallSite(point.Stack)
 	if at.File == "" || strings.HasPrefix(operation, "testing.") {
@@ -54,6 +54,7 @@ func (t narrator) goroutines(r overlay.Result) map[uint32]string {
 	return t.namesOf(slices.Concat(r.Events, r.Delays))
 }
 
+// namesOf returns the names of the goroutines that have the given points; see goroutines.
 func (t narrator) namesOf(points []overlay.Taken) map[uint32]string {
 	started, called, node := map[uint32]string{}, map[uint32]string{}, map[uint32]string{}
 	var order []uint32

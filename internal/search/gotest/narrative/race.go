@@ -10,7 +10,7 @@ import (
 const (
 	maxBefore = 2 // lines of the delayed goroutine before the delay
 	maxAfter  = 4 // lines after the delay
-	maxNear   = 8 // Rivals are sought for this many lines after the delay, and a third as many before it.
+	maxNear   = 8 // Rivals (see race) are sought for this many lines after the delay, and a third as many before.
 	maxRivals = 4
 )
 
@@ -30,7 +30,7 @@ type view struct {
 }
 
 // racesOf returns the race of each delay of a run. It returns nil for more than MaxDelays delays, because such a run
-// has not been shrunk. without may be nil.
+// has not been shrunk. with and without are the timelines of the runs with and without the delays; without may be nil.
 func racesOf(delays []overlay.Taken, with, without *timeline) (races []race) {
 	if len(delays) > MaxDelays {
 		return nil
@@ -43,7 +43,7 @@ func racesOf(delays []overlay.Taken, with, without *timeline) (races []race) {
 	return races
 }
 
-// raceOf finds the rivals of a delay. It is not ok if the timeline does not have the delay.
+// raceOf finds the rivals of a delay. ok is false if the timeline with does not have the delay.
 func raceOf(d overlay.Delay, with, without *timeline) (r race, ok bool) {
 	r = race{goroutine: d.Goroutine, with: view{with, with.find(d)}}
 	if r.with.at < 0 {

@@ -5,8 +5,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// LearnSecrets adds to r.Secrets the credentials in the output, the trace and the database statements that a run has
-// recorded, so that a value that a report hides in one of them is hidden in all.
+// LearnSecrets adds to r.Secrets the credentials that it finds in a run's output, its trace and its database
+// statements. A credential that is recognized in one of these is then hidden everywhere in the report.
 func LearnSecrets(r overlay.Result) {
 	r.Secrets.Learn(string(r.Output))
 	for _, e := range r.Trace {

@@ -5,16 +5,17 @@ import (
 	"slices"
 )
 
-// These limits say how many events a report shows.
+// These limits say how many events a report shows. A rival is an event that overtakes a delayed goroutine. The passing
+// run is a run of the same test without the failure, with which the report compares.
 const (
 	maxSteps  = 20 // Only delays and their rivals are shown beyond this limit.
 	fewSteps  = 10 // A report with fewer events also gets events that share no object with the delayed goroutine.
 	maxNew    = 4  // lines that the passing run never reaches
 	maxWaits  = 6  // waits that never end
-	maxCauses = 2  // lines of the test that lead to a rival (an event that overtakes a delayed goroutine)
+	maxCauses = 2  // lines of the test that lead to a rival
 	maxEnding = 3  // last lines of the goroutine that fails
 
-	maxClosestWaits = 3 // the latest waits, which the short form prefers
+	maxClosestWaits = 3 // the latest waits, which the short form of a report prefers
 )
 
 // selection chooses the events of a run that a report shows.
@@ -25,7 +26,7 @@ type selection struct {
 	rivals map[int]bool // the events that overtake a delayed goroutine
 	causes map[int]bool // the events by which code of the test leads to a rival
 
-	ranks map[int]rank // the rank of each event that is more than background
+	ranks map[int]rank // how much each event explains the failure; missing for the lowest rank, background
 }
 
 func newSelection(l *timeline, end int) *selection {
@@ -35,7 +36,8 @@ func newSelection(l *timeline, end int) *selection {
 	}
 }
 
-// promote raises events to at least the given rank, which matters only if they are chosen.
+// promote makes events at least as important as the given rank; a smaller rank is more important. A rank matters only
+// if its event is chosen.
 func (s *selection) promote(r rank, indexes ...int) {
 	for _, i := range indexes {
 		s.ranks[i] = min(r, s.rankOf(i))
@@ -61,7 +63,8 @@ func (s *selection) add(limit int, indexes ...int) {
 // indexes returns the chosen events in their order.
 func (s *selection) indexes() []int { return slices.Sorted(maps.Keys(s.chosen)) }
 
-// addRace chooses the operations whose order the delay changes. v is the view of the selection's run.
+// addRace chooses the operations whose order a delay changes. v is the selection's run, with the position of the delay
+// in it.
 func (s *selection) addRace(r race, v view) {
 	rivals := r.rivalsIn(v)
 	s.add(len(s.events), v.at)
@@ -174,7 +177,8 @@ func (s *selection) addWaits(passing *timeline, before int) {
 	}
 }
 
-// addNew chooses the first lines of the module after an index that the passing run never reaches.
+// addNew chooses the first events from the index from on that are at lines of the module which the passing run never
+// reaches.
 func (s *selection) addNew(from int, passing *timeline) {
 	seen := map[line]bool{}
 	for _, e := range passing.events {

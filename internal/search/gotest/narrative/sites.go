@@ -59,7 +59,8 @@ type site struct {
 	indirect bool
 	// fails reports that the operation is part of a failed check.
 	fails bool
-	// incidental reports that the operation only guards the test's log or a sync.Pool, which decides no race.
+	// incidental reports that the operation only guards the test's log or a sync.Pool, so it cannot affect the outcome
+	// of a race.
 	incidental bool
 	// file describes the operation if it is a file operation; see overlay.Taken.File.
 	file []string
@@ -122,7 +123,7 @@ func (s *site) unlocks() bool { return !s.indirect && strings.HasSuffix(s.primit
 
 // onlyReads reports whether the call is logically a read, such as RLock or ctx.Err, even if it locks or counts inside.
 func (s *site) onlyReads() bool {
-	cancels := strings.Contains(s.primitive, ".func")
+	cancels := strings.Contains(s.primitive, ".func") // a closure of package context is a cancel function
 	return strings.HasSuffix(s.primitive, ".RLock") || strings.HasSuffix(s.primitive, ".RUnlock") ||
 		strings.HasSuffix(s.primitive, ".Load") || strings.HasPrefix(s.primitive, "context.") && !cancels
 }

@@ -43,8 +43,8 @@ type Statement struct {
 	Isolation    string `json:"isolation,omitempty"`
 	gotest.Place        // the sender's innermost line in the module of the test or program
 
-	Request int  `json:"-"` // see overlay.Segment
-	Races   bool `json:"-"` // see dbwire.RacingPair
+	Request int  `json:"-"` // the concurrent request that has sent it, from 1; 0 if unknown
+	Races   bool `json:"-"` // It is one of the two statements that most likely race; see dbwire.RacingPair.
 	Failed  bool `json:"-"`
 
 	message string // the failure's message; set only if the report shows the statement
@@ -86,6 +86,7 @@ func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 	return result
 }
 
+// withRacingPair returns the statements of all transactions in the order of time, with Races set on the two in pair.
 func withRacingPair(all []*dbwire.Transaction, pair []*dbwire.Statement, senders map[moment]gotest.Place) []Statement {
 	var marked []Statement
 	for _, tx := range all {
@@ -161,11 +162,11 @@ var (
 	notLogged = regexp.MustCompile(`^(--- |=== |FAIL|PASS|$)|windtunnel:`)
 	// dumpBegins matches the first line of what the runtime prints at a crash.
 	dumpBegins = regexp.MustCompile(`^(panic: |fatal error: |SIG[A-Z]+: |goroutine \d+ |={18})`)
-	loggedAt   = regexp.MustCompile(`^\S+\.go:\d+: `)
+	loggedAt   = regexp.MustCompile(`^\S+\.go:\d+: `) // the prefix that t.Log adds
 )
 
-// ofDockerClient matches the lines in which testcontainers describes its engine and the life of its containers.
-var ofDockerClient = regexp.MustCompile(`(🐳|✅|🔔|🚫) (\w+ )?[cC]ontainer|(⏳|🚧) Waiting for|Connected to docker:|` +
+// dockerClientLine matches the lines in which testcontainers describes its engine and the life of its containers.
+var dockerClientLine = regexp.MustCompile(`(🐳|✅|🔔|🚫) (\w+ )?[cC]ontainer|(⏳|🚧) Waiting for|Connected to docker:|` +
 	`^(Server Version|API Version|Operating System|Total Memory|Testcontainers for Go Version|Resolved Docker [\w ]+|` +
 	`Test (Session|Process)ID):`)
 
@@ -177,7 +178,7 @@ func testLog(output, message string) (lines []string) {
 			break
 		}
 		inMessage := strings.Contains("\n"+message+"\n", "\n"+loggedAt.ReplaceAllString(line, "")+"\n")
-		if !notLogged.MatchString(line) && !ofDockerClient.MatchString(line) && !inMessage {
+		if !notLogged.MatchString(line) && !dockerClientLine.MatchString(line) && !inMessage {
 			lines = append(lines, shorten(line, maxStatementWidth+maxResultWidth))
 		}
 	}
@@ -221,6 +222,7 @@ func senderOf(p gotest.Package, s overlay.Segment) (gotest.Place, bool) {
 	return gotest.Place{}, false
 }
 
+// disruptionsOf returns the node and time of each fault that has had an effect, and of each delay if there are few.
 func disruptionsOf(r overlay.Result) (hits []disruption) {
 	for _, fault := range r.Faults {
 		if fault.Effects > 0 {

@@ -6,17 +6,19 @@ import (
 	"strings"
 )
 
-// IsSilent reports whether the statements show no cause of the failure. It is true for nil.
+// IsSilent reports whether the database statements of a run show no cause of its failure. It is true for nil.
 func (all *Statements) IsSilent() bool {
 	return all == nil || all.Anomaly == "" && len(all.OfRequests) == 0
 }
 
-// Essential returns at most n of the shown statements, in their order, and nil for nil. It prefers the statements that
-// race or go wrong, then those about the tables that the failure names, and then the latest ones.
+// Essential returns at most n of the statements in all.Shown, in their order, and nil for nil. It prefers the
+// statements that race or go wrong, then statements about the tables that the failure names, and then the latest
+// statements.
 func (all *Statements) Essential(n int) *Statements {
 	if all == nil {
 		return nil
 	}
+	// The ranks, from the most to the least important, are decisive, closest, adjacent, supporting and background.
 	rankOf := func(s Statement) rank {
 		races := slices.ContainsFunc(all.OfRequests, func(other Statement) bool {
 			return (other.Races || other.Failed) && other.At == s.At && other.Text == s.Text

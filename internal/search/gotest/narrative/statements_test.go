@@ -34,6 +34,8 @@ func redisRun(commands ...string) overlay.Result {
 	return r
 }
 
+// statementsText returns the statements in the report of a failure, for a run with the commands and many irrelevant
+// later commands.
 func statementsText(message string, commands ...string) string {
 	for i := range 2 * maxStatements {
 		commands = append(commands, fmt.Sprint("LLEN queue", i))
@@ -79,13 +81,14 @@ panic: later
 	require.Equal(t, []string{"printed", "pay_test.go:3: logged"}, testLog(output, "it is broken"))
 }
 
+// wire returns a message of PostgreSQL's wire protocol.
 func wire(kind, body string) string {
 	return string(binary.BigEndian.AppendUint32([]byte(kind), uint32(4+len(body)))) + body
 }
 
 // pooledRun returns a run that is described by lines such as "1 UPDATE ...". Each line has the number of a goroutine of
-// app, and a statement that affects one row. The statements alternate between two connections whose opening reports do
-// not show.
+// app, and a statement that affects one row. The statements alternate between two connections. The first messages of
+// each connection are muted, so reports do not show them.
 func pooledRun(lines ...string) overlay.Result {
 	g, r := overlay.Guest{Node: "db", Protocol: "postgres"}, overlay.Result{}
 	exchange := func(s overlay.Segment, request, reply string) {
@@ -143,7 +146,7 @@ func TestLongTransactionsKeepTheirConflicts(t *testing.T) {
 	}
 }
 
-func TestAProgramOfAnotherModuleHasItsLines(t *testing.T) {
+func TestAStatementFromAnotherModuleHasTheLineInThatModule(t *testing.T) {
 	place, _ := senderOf(gotest.Package{Module: filepath.FromSlash("/tests"), Library: "go"}, overlay.Segment{
 		Module: filepath.FromSlash("/src/shop"),
 		Stack: []overlay.Frame{

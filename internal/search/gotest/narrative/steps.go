@@ -29,7 +29,7 @@ type Step struct {
 	// Essential reports that the short form of a report shows the step.
 	Essential bool `json:"essential,omitempty"`
 
-	rank    rank
+	rank    rank     // how much the step helps to explain the failure
 	happens []string // the notes that do not say where the step is
 	obvious bool     // see isObvious
 }
@@ -58,12 +58,14 @@ const (
 // storyteller turns the chosen events of a failing run, and of a passing run, into the steps of a report.
 type storyteller struct {
 	narrator
-	names  map[uint32]string
-	source gotest.Source
-	thin   thinLines
+	names  map[uint32]string // the names of goroutines, by ID
+	source gotest.Source     // reads the text of source lines
+	thin   thinLines         // the lines of thin wrapper functions
 }
 
-// failingSteps returns the steps that lead to a failure. passing may be nil.
+// failingSteps returns the steps that lead to the failure f of the run l. passing is a run that passes, or nil. A race
+// is the order of operations that one delay changes, and its rivals are the operations that overtake the delayed
+// goroutine.
 func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore.Failure) []Step {
 	goroutine, end := l.failure(f)
 	s := newSelection(l, end)

@@ -16,7 +16,7 @@ import (
 // script builds the log of a run.
 type script struct {
 	overlay.Result
-	points map[uint32]uint32
+	points map[uint32]uint32 // by goroutine: the number of points that it has passed
 }
 
 // lock adds an operation that locks an object. lines is its stack, the innermost frame first.
@@ -39,10 +39,12 @@ func (s *script) lock(action shm.Action, goroutine uint32, object uint64, lines 
 	}
 }
 
+// own returns a frame in the product code of the module under test.
 func own(function string, line int) overlay.Frame {
 	return overlay.Frame{Function: "example.com/m/queue." + function, File: "/m/queue/q.go", Line: line}
 }
 
+// listed returns each step as its goroutine, line and notes.
 func listed(steps []Step) (lines []string) {
 	for _, s := range steps {
 		lines = append(lines, strings.TrimSpace(fmt.Sprint(s.Goroutine, " ", s.Line, " ", strings.Join(s.Notes, "; "))))

@@ -12,15 +12,15 @@ type event struct {
 	*site
 	goroutine    uint32
 	first, point uint32 // the numbers of the event's first and last points
-	stack        uint32
+	stack        uint32 // the key of the event's stack in timeline.stacks
 	uses         []use
 	phase        phase
 	blocks       bool  // The event ends with the goroutine waiting.
-	closed       bool  // The channel is closed.
+	closed       bool  // The channel of the operation is closed.
 	panicking    bool  // The event is in a deferred call during a panic.
-	selected     bool  // A select statement has ended; the field chosen has its case.
-	chosen       int32 // See shm.Operation.Case.
-	// following is the stack of the next operation of the goroutine, even if that has no event.
+	selected     bool  // The event is a select statement that has ended.
+	chosen       int32 // the case that the select has taken; see shm.Operation.Case
+	// following is the stack of the goroutine's next operation, even if that operation belongs to no event.
 	following []overlay.Frame
 	// For the phase resumed, waker is the goroutine that has ended the wait, or 0 for a timer. cause is the index of
 	// the waker's event, or -1.
@@ -64,7 +64,8 @@ func (e *event) addUses(o shm.Operation, sent map[uint64]bool) {
 	for i, object := range o.Objects {
 		u := use{object: object, reads: o.Access == shm.Reads || e.onlyReads() || receives && !sent[object]}
 		if shm.IsPath(object) {
-			u.reads, u.entry = o.Access == shm.Reads, i%2 == 1 // See shm.NamesPaths.
+			// In a pair of paths, the second is the folder; see shm.NamesPaths.
+			u.reads, u.entry = o.Access == shm.Reads, i%2 == 1
 		}
 		if object != 0 && len(e.uses) < maxUses && !slices.Contains(e.uses, u) {
 			e.uses = append(e.uses, u)
@@ -88,9 +89,9 @@ func sentOn(operations []shm.Operation) map[uint64]bool {
 type timeline struct {
 	events  []event
 	stacks  map[uint32]overlay.Taken
-	sent    map[uint64]bool
-	last    map[uint32]int // index of the last event of each goroutine
-	running uint32         // the goroutine that ran last
+	sent    map[uint64]bool // the result of sentOn
+	last    map[uint32]int  // index of the last event of each goroutine
+	running uint32          // the goroutine that ran last
 	// failedAt is the number of events before the first failed check. failed is the goroutine of that check, or 0 if no
 	// check has failed.
 	failedAt int
@@ -101,6 +102,8 @@ func (t narrator) timeline(r overlay.Result) *timeline {
 	operations, stacks := operationsOf(r)
 	l := &timeline{stacks: stacks, sent: sentOn(operations), last: map[uint32]int{}}
 	sites, woken, ranked := map[uint32]*site{}, map[uint32]event{}, map[uint32]*site{}
+	// A delay at point 0 gives a goroutine a low priority (a rank) from its start. ranked has where these goroutines
+	// were started.
 	for _, d := range r.Delays {
 		if d.Point == 0 {
 			ranked[d.Goroutine] = t.siteOf(d.Stack)

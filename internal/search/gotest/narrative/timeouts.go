@@ -12,8 +12,8 @@ import (
 
 // timerWait identifies, across the runs of a test, a wait that a timer has ended.
 type timerWait struct {
-	eventKey       // without a line if the timer has started the goroutine, as the timer of a context does
-	chosen   int32 // the case of a select statement
+	eventKey       // the goroutine and its line; no line if the timer has started the goroutine
+	chosen   int32 // the case that was selected, if the wait was a select statement
 }
 
 // firing is the end of a wait by a timer.
@@ -23,7 +23,7 @@ type firing struct {
 	duringDelay bool // Another goroutine is delayed.
 }
 
-// firings returns the firings of a run, apart from the ends of its delays.
+// firings returns the waits that timers have ended in a run. It omits the wakeups that end an injected delay.
 func (t narrator) firings(r overlay.Result) (all []firing) {
 	isDelayed, blockedAt, pending := map[uint32]bool{}, map[uint32]uint32{}, map[uint32]int{}
 	for _, o := range r.Operations {
@@ -68,8 +68,8 @@ func (t narrator) onlyUsualTimers(failing, passing overlay.Result, failed uint32
 }
 
 // ownTimer returns the line of a test file at which a timer has woken the failing goroutine during the only delay of a
-// run. It is not ok if another timer has fired meanwhile, or if the delayed goroutine has continued before the failure:
-// the sleep may then only have set the stage for a race in the product.
+// run. ok is false if another timer has fired meanwhile, or if the delayed goroutine has continued before the failure.
+// The cause may then be a real race in the product, and not a sleep of the test that is too short.
 func (t narrator) ownTimer(r overlay.Result, failed uint32) (at line, ok bool) {
 	if len(r.Delays) != 1 {
 		return at, false

@@ -12,6 +12,7 @@ import (
 )
 
 func TestATimerThatAlsoFiresInThePassingRunIsNoTimeout(t *testing.T) {
+	// The first three constants are goroutines, and the other two are cases of a select statement.
 	const test, writer, flusher, tick, timeout = 1, 2, 3, -1, -2
 	fire := func(s *script, goroutine uint32, chosen int32) {
 		s.lock(shm.Blocks, goroutine, 0, own("loop", 20))
@@ -19,11 +20,11 @@ func TestATimerThatAlsoFiresInThePassingRunIsNoTimeout(t *testing.T) {
 			shm.Operation{Action: shm.Selects, Goroutine: goroutine, Case: chosen})
 	}
 	for name, c := range map[string]struct {
-		woken  uint32
-		chosen int32
+		woken  uint32 // the goroutine that the timer wakes
+		chosen int32  // the select case that it takes in the failing run
 		delay  overlay.Kind
-		took   time.Duration
-		want   bool
+		took   time.Duration // how long the passing run takes; the timer fires at 5
+		want   bool          // the timer counts as usual, and not as a timeout
 	}{
 		"ticker":                 {flusher, tick, overlay.MinStall, 9, true},
 		"timeout beside it":      {flusher, timeout, overlay.MinStall, 9, false},
@@ -44,7 +45,7 @@ func TestATimerOfTheTestIsNamedOnlyIfTheCheckFailsDuringTheDelay(t *testing.T) {
 	const test, writer = 1, 2
 	sleep := own("TestX", 7)
 	sleep.File = strings.TrimSuffix(sleep.File, ".go") + "_test.go"
-	for _, continues := range []bool{false, true} {
+	for _, continues := range []bool{false, true} { // whether the delayed writer continues before the failure
 		var s script
 		s.lock(shm.Blocks, test, 0, sleep)
 		s.lock(shm.IsDelayed, writer, 1, own("add", 10))

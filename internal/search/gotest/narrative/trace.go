@@ -49,7 +49,8 @@ func inTrace(r overlay.Result, v verdict.Verdict) *explore.Failure {
 	return &f
 }
 
-// traceCluster adds what the host has seen, the goroutines of all nodes, and the failure.
+// traceCluster adds the trace of a run with nodes: the events that the host has recorded, the steps of the goroutines
+// of all nodes, and the failure.
 func (t narrator) traceCluster(o *explore.Outcome, r overlay.Result, names map[uint32]string) {
 	laneOf := func(point overlay.Taken) string {
 		if point.Node == "" {
@@ -84,7 +85,7 @@ func (t narrator) traceCluster(o *explore.Outcome, r overlay.Result, names map[u
 	}
 }
 
-// maxTraceLogs is how many lines of output of each node a trace has. The log file of a failure has all.
+// maxTraceLogs is how many lines of output of each node a trace has. The log file of a failure has all lines.
 const maxTraceLogs = 2000
 
 // withFewerLogs returns a copy of the events with only the last lines of output.
@@ -105,8 +106,8 @@ func withFewerLogs(events []trace.Event) []trace.Event {
 }
 
 // inOrder sorts the events of several nodes by time, and numbers them again. Nodes run in overlapping time windows, so
-// their step numbers are out of order; each event gets the highest step number so far. An event other than the end of a
-// message gets the last message that its node received as its cause.
+// their step numbers are out of order; each event gets the highest step number so far. The cause of a delivery or a
+// drop is the sending of its message. The cause of most other events is the last message that their node has received.
 func inOrder(events []trace.Event) []trace.Event {
 	rank := func(e trace.Event) int { // At the same time, a fault precedes its effects.
 		if e.Kind == trace.Fault {

@@ -9,7 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-func TestEventsOfOverlappingWindowsAreOrderedByTimeWithTheirCauses(t *testing.T) {
+// Nodes run in overlapping intervals of virtual time, so their events are recorded out of order. inOrder sorts the
+// events by time, and adjusts their IDs, step numbers and causes.
+func TestEventsOfNodesAreOrderedByTimeWithTheirCauses(t *testing.T) {
 	var got []string
 	for _, e := range inOrder([]trace.Event{
 		{ID: 1, Step: 2, At: 20, Lane: "a", Kind: trace.Send},

@@ -130,6 +130,7 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 		if a.Kind == dbwire.LostUpdate && writesNamedColumn(a.Transactions[0], words) {
 			score += scoreTable // Transactions[0] has overwritten the update, in a column that the failure names.
 		}
+		// CheckThenAct is the least specific kind of anomaly, so at an equal score any other kind replaces it.
 		saysMore := best.Kind == dbwire.CheckThenAct && a.Kind != best.Kind
 		if best.Kind == "" || score > highest || score == highest && saysMore {
 			best, highest = a, score
@@ -138,6 +139,7 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 	ranked := slices.Clone(all)
 	slices.Reverse(ranked) // Among transactions with equal scores, the latest come first.
 	slices.SortStableFunc(ranked, func(a, b *dbwire.Transaction) int { return scores[b] - scores[a] })
+	// An anomaly is shown alone only if its score is at least this high.
 	enough := min(scores[ranked[0]], scoreHit)
 	if scores[ranked[0]] >= scoreTable {
 		enough = scoreTable

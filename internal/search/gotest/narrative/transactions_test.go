@@ -29,6 +29,8 @@ func TestAReportLeavesOutTheReleaseOfPreparedStatements(t *testing.T) {
 	require.Len(t, committed("UPDATE t SET v = 1", "DEALLOCATE pdo_stmt_0000001d"), 1)
 }
 
+// The report must show the last write of each table that the failure's key names, unless it shows a write of that table
+// already.
 func TestEachTableWithWrongDataHasItsLastWrite(t *testing.T) {
 	all := committed("UPDATE sessions SET data = 1", "UPDATE tasks SET status = 1", "UPDATE tasks SET status = 2",
 		"UPDATE tasks SET title = 3", "UPDATE sessions SET data = 2", "UPDATE users SET name = 1")

@@ -17,9 +17,10 @@ type Timeout struct {
 	Delayed time.Duration
 }
 
-// Timeouts returns the timeouts that precede the first failed check of a run. The run must have a log of operations.
-// The result ends with the last timeout that fires during a delay.
+// Timeouts returns the timeouts that precede the first failed check of a run. The run must have recorded its operations
+// (overlay.Result.Operations). The result ends with the last timeout that fires during a delay.
 func Timeouts(p gotest.Package, r overlay.Result) (all []Timeout) {
+	// By goroutine: whether it is delayed now, the stack at which it last blocked, and whether a timer has started it.
 	isDelayed, blockedAt, ofTimer := map[uint32]bool{}, map[uint32]uint32{}, map[uint32]bool{}
 	now, delayed := uint64(0), time.Duration(0)
 	add := func(stack uint32) bool {
@@ -48,14 +49,14 @@ func Timeouts(p gotest.Package, r overlay.Result) (all []Timeout) {
 			isDelayed[g] = true
 		case o.Action == shm.Performs:
 			delete(isDelayed, g)
-			// The first operation of a function of time.AfterFunc gives its stack.
+			// The stack of a time.AfterFunc callback is taken from its first operation.
 			ofTimer[g] = ofTimer[g] && !add(o.Stack)
 		case o.Action == shm.Blocks:
 			blockedAt[g] = o.Stack
 		case o.Action != shm.IsWoken, isDelayed[g]:
 		case o.Waker == 0 && !hasBlocked:
 			ofTimer[g] = now > 0
-		case o.Waker == 0, ofTimer[o.Waker]: // The timer of a context starts a goroutine that wakes the waiting ones.
+		case o.Waker == 0, ofTimer[o.Waker]: // A context's timer starts a goroutine that wakes the waiters.
 			add(blockedAt[g])
 		}
 	}

@@ -19,14 +19,14 @@ import (
 // logs matches the functions of a logger. It ignores a type that is named just Log, which is often a write-ahead log.
 var logs = regexp.MustCompile(`(?i)logger\.\w+$|(^|\.)((debug|info|warn|warning|trace|log|print)(f|ln|w)?|errorf)$`)
 
-// shownFrame takes the frame at of an operation. It returns the frame of the same stack that a report shows instead,
-// and the function that the shown frame calls. callee is empty if both frames are the same.
+// shownFrame returns the frame of stack that a report shows for an operation in the frame at, and the function that the
+// shown frame calls. callee is empty if the shown frame is at itself.
 func (t storyteller) shownFrame(stack []overlay.Frame, at overlay.Frame) (shown overlay.Frame, callee string) {
 	first := slices.Index(stack, at)
 	if first < 0 || !OriginOf(t.Package, at.File).inModule() {
 		return at, ""
 	}
-	hasCaller := func(i int) bool { // A mock stays visible, however thin it is.
+	hasCaller := func(i int) bool { // A wrapper in a test file that the product calls is a mock, and stays visible.
 		if i+1 == len(stack) {
 			return false
 		}
@@ -48,7 +48,7 @@ func (t storyteller) shownFrame(stack []overlay.Frame, at overlay.Frame) (shown 
 	return stack[i], gotest.ShortFunction(stack[i-1].Function)
 }
 
-// thinLines has the lines of thin wrappers, by file.
+// thinLines has the lines of thin wrappers (see isThinBody), by file.
 type thinLines map[string]map[int]bool
 
 // isThin reports whether a frame is in a thin wrapper.
@@ -104,7 +104,7 @@ func isThinBody(body *ast.BlockStmt) bool {
 	return locks+operations <= 1 && assignments <= 1
 }
 
-// plainCalls are the built-in functions and conversions that accessors use.
+// plainCalls are the built-in functions and conversions that getters and setters use. They count as no operation.
 var plainCalls = []string{"len", "cap", "append", "delete", "int", "int32", "int64", "uint", "uint32", "uint64"}
 
 func calledName(call *ast.CallExpr) string {

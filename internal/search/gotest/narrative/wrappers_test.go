@@ -81,6 +81,7 @@ func TestASelectCaseThatIsEvaluatedButNotChosenIsNotReported(t *testing.T) {
 	}, texts)
 }
 
+// The essential steps are the steps that the short form of a report shows.
 func TestOnlyTheStepsOfTheRaceAreEssential(t *testing.T) {
 	var s script
 	s.lock(shm.Performs, 1, 1, own("check", 9))

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 )
 
-// constraint is the first line of a draft. The go command builds no file that needs the tag ignore, and that is the
-// only tag for which go mod tidy adds no requirement.
+// constraint is the first line of a draft, a test file that only `windtunnel test` builds. The go command builds no
+// file that needs the tag ignore, and that is the only tag for which go mod tidy adds no requirement.
 const constraint = "//go:build ignore && windtunnel"
 
 // AsDraft returns a test file in a form that only `windtunnel test` builds.

@@ -19,7 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Add returns an overlay with the library, and with the given test files that import it. tests maps paths to sources.
+// Add returns an overlay with package sim/ops ("the library"), and with the given test files that import it. tests maps
+// paths to sources. scratch is the folder for temporary files.
 func Add(o overlay.Overlay, tests map[string][]byte, scratch string) (overlay.Overlay, error) {
 	files, err := libraryFiles(o.Toolchain.Root)
 	if err != nil {
@@ -48,7 +49,7 @@ func LanguageLine(goVersion string) string {
 	return ""
 }
 
-// library has package sim/ops and its imports.
+// library lists the folders of package sim/ops and of the packages that it imports.
 var library = []string{
 	"sim/ops", "internal/abi/handshake", "internal/abi/program", "internal/abi/records", "internal/abi/shm",
 	"internal/base/textfmt", "internal/simlib/findings/account",

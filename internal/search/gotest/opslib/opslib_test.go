@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The library is package sim/ops with the packages that it imports. It must not need any other module, so that it can
+// be built within any user's module.
 func TestTheLibraryNeedsNoModule(t *testing.T) {
 	files, err := libraryFiles("root")
 	require.NoError(t, err)
@@ -26,6 +28,7 @@ func TestTheLibraryNeedsNoModule(t *testing.T) {
 	require.Len(t, folders, len(library), "source.go in the root of the module must embed each one")
 }
 
+// A draft is a test file with a build constraint that keeps plain go test from building it; see AsDraft.
 func TestBuildConstraintIsRemovedOnlyFromDraftTestFiles(t *testing.T) {
 	folder, draft := t.TempDir(), string(AsDraft([]byte("package a\n")))
 	files := map[string]string{"a_test.go": draft, "a.go": draft, "off_test.go": "//go:build ignore\n\npackage a\n"}

@@ -20,9 +20,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
 )
 
-// The go command cannot run a test behind the firewall, so its test cache is of no use here. This cache uses the same
-// method: the test binary logs the environment variables and the files that it reads. A pass stays valid while the
-// binary, its flags, these variables, and the logged files within its module stay the same. See go help test.
+// Plain runs take place behind windtunnel's firewall. The go command cannot run a test there, so its test cache is of
+// no use. This cache uses the same method: the test binary logs the environment variables and the files that it reads.
+// A pass stays valid while the binary, its flags, these variables, and the logged files within its module stay the
+// same. See go help test.
 
 // A cache has the latest pass of each package for each set of flags. A nil cache has none, and stores none.
 type cache struct {
@@ -93,8 +94,9 @@ func (e entry) hasPassed() bool {
 // timeGranularity is how much earlier than a write the modification time of its file may be.
 const timeGranularity = 2 * time.Second
 
-// store records the pass of a process, given the path of its log, and the method UserPaths of its sourcetree.View. It
-// stores nothing if an input may have changed since the process began. An error only means that the package runs again.
+// store records that a process has passed. log is the path of its test log, and userPaths translates paths in the
+// private copy of the source tree to the user's paths. store records nothing if an input may have changed since the
+// process began. An error only means that the package runs again.
 func (e entry) store(log string, userPaths func(string) string, began time.Time) {
 	text, _ := os.ReadFile(log) // A TestMain that runs no tests writes no log.
 	inputs, ok := parseLog(string(text), e.pkg, userPaths)

@@ -12,14 +12,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
 )
 
-// cached is a package whose pass is about to be stored.
+// cached is a test fixture: a package that has passed its plain run, and whose result is about to be stored in the
+// cache.
 type cached struct {
 	t     *testing.T
 	cache cache
 	test  loop.Test
 	mode  loop.Mode
-	log   string
-	began time.Time
+	log   string    // the files and variables that the test has used, in the format of go test's -test.testlogfile
+	began time.Time // when the run began
 }
 
 func (c *cached) write(name, text string) {
@@ -28,11 +29,12 @@ func (c *cached) write(name, text string) {
 	require.NoError(c.t, os.WriteFile(path, []byte(text), 0o600))
 }
 
+// Each case is named after what changes.
 func TestAPassHoldsOnlyWhileItsInputsStayTheSame(t *testing.T) {
 	nothing := func(*cached) {}
 	for name, c := range map[string]struct {
-		before, after func(*cached)
-		want          bool
+		before, after func(*cached) // changes before and after the result is stored
+		want          bool          // whether the cache still reports a pass
 	}{
 		"no change":         {nothing, nothing, true},
 		"another file":      {nothing, func(c *cached) { c.write("unread", "b") }, true},

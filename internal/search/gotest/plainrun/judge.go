@@ -12,8 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// Judge makes the control runs for a failure of a run. It returns why the failure does not count, or "". The
-// error describes a reason whose effect is Doubtful or Unchecked. Call Judge when the command runs nothing else.
+// Judge makes the control runs for a failure of a run. It returns why the failure does not count, or "". If the
+// reason's effect is account.Doubtful or account.Unchecked, why describes it for the user. Call Judge only while
+// windtunnel runs nothing else.
 func (r *Runner) Judge(ctx context.Context, run *Run, f Failure) (_ account.Reason, why error) {
 	if verdict.SymptomOf(f.Failure) == verdict.DataRace {
 		return "", nil
@@ -23,7 +24,8 @@ func (r *Runner) Judge(ctx context.Context, run *Run, f Failure) (_ account.Reas
 	if reason != "" {
 		return reason, errors.New(string(reason))
 	}
-	// Run the test by itself, so that the isolation of another test in its process is not blamed for the failure.
+	// Run the test by itself. Otherwise something that the sandbox has refused to another test in the same process
+	// could be blamed for the failure.
 	alone := run.alone(ctx, f, true)
 	switch cause := alone.isolation(ctx); {
 	case alone.outcomeFor(f.TestFailure) != account.Gone && cause != nil:
@@ -56,7 +58,8 @@ func (r *Run) alone(ctx context.Context, f Failure, sharesNetwork bool) *process
 // gives the same results with a probability of at most 0.1 %.
 const networkRounds = 5
 
-// compareNetworks returns Gone if a test always fails in a namespace, and always passes in the machine's network.
+// compareNetworks returns account.Gone if a test always fails in a network namespace, and always passes in the
+// machine's network. Otherwise the failure stands.
 func (r *Run) compareNetworks(ctx context.Context, f Failure) account.Outcome {
 	for range networkRounds {
 		if r.alone(ctx, f, false).outcomeFor(f.TestFailure) != account.Stands ||
@@ -88,11 +91,12 @@ func (r *Run) repeat(ctx context.Context, f Failure) account.Outcome {
 	return p.repeat.outcomeFor(f.TestFailure)
 }
 
-// outcomeFor returns what the process shows as the control run of a failure.
+// outcomeFor returns what the process shows as the control run of a failure: Stands if the test has failed again, Gone
+// if it has passed, and otherwise Unclear.
 func (p *process) outcomeFor(f verdict.TestFailure) account.Outcome {
 	isSameTest := func(again verdict.TestFailure) bool { return again.Test == f.Test }
 	switch {
-	// The time limit is that of the package, so it may end another test this time.
+	// The time limit applies to the whole package, so it may end another test this time.
 	case slices.ContainsFunc(p.Failures, isSameTest), isTimeout(f) && p.hasTimedOut():
 		return account.Stands
 	case p.Output != "" && p.HasPassed(f.Test):
@@ -104,13 +108,13 @@ func (p *process) outcomeFor(f verdict.TestFailure) account.Outcome {
 var errPrivate = errors.New("perhaps because tests write files, and so run in private folders; if go test passes, " +
 	sourcetree.InPlaceAdvice)
 
-// An obstacle is a way in which the protection of files and servers may have made a test fail.
+// An obstacle is a way in which the sandbox, which protects the user's files and servers, may have made a test fail.
 type obstacle struct {
 	error
 	reason account.Reason
 }
 
-// isolation returns how the isolation has made the process differ from a process of go test, or nil.
+// isolation returns how the sandbox has made the process differ from a process of go test, or nil.
 func (p *process) isolation(ctx context.Context) *obstacle {
 	switch {
 	case p.err != nil:

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
+// Each case has the output of a process that failed, and a process that repeats it. The failure is Gone (flaky) if its
+// test passes in the repetition, Stands if it recurs, and is Unclear otherwise.
 func TestOnlyAPassOfTheSameTestMakesAFailureFlaky(t *testing.T) {
 	const (
 		runA, runB = "=== RUN   TestA\n", "=== RUN   TestB\n"
@@ -35,6 +37,7 @@ func TestOnlyAPassOfTheSameTestMakesAFailureFlaky(t *testing.T) {
 		{"it fails again", failA + "FAIL\n", ended(failA+"FAIL\n", false), account.Stands},
 		{"it is not reached", failB + "FAIL\n", ended("=== RUN   TestA\n", false), account.Unclear},
 		{"the next test times out", runA + timeout, ended(passA+runB+timeout, false), account.Stands},
+		// The first process fails after all tests have passed, so its failure belongs to no test.
 		{"a test hides the end", passA + "PASS\n", ended(failA+"FAIL\n", false), account.Unclear},
 		{"no process", passA + "PASS\n", &process{}, account.Unclear},
 	} {

@@ -17,9 +17,10 @@ import (
 
 // A Run is the plain run of one package.
 type Run struct {
-	Test     loop.Test // without a Name
-	IsCached bool
-	// Failures has what the processes have shown so far. Runner.Judge may append to it.
+	Test     loop.Test // the package's tests as a whole, so Test.Name is empty
+	IsCached bool      // the package has passed before with the same binary, flags and inputs, and is not run
+	// Failures has the failures of the test processes so far. Runner.Judge, which repeats a package to see whether they
+	// count, may append to it.
 	Failures []Failure
 	// Problem says why some or all of the tests have no result, and Reason what that means for the verdict.
 	Problem error
@@ -29,7 +30,7 @@ type Run struct {
 	stop    func()
 }
 
-// A Failure is a failure of a plain run that has not been judged.
+// A Failure is a failure of a plain run, before Runner.Judge has decided whether it counts.
 type Failure struct {
 	verdict.TestFailure
 	process *process
@@ -38,7 +39,7 @@ type Failure struct {
 // Mode returns how the process with the failure was run.
 func (f Failure) Mode() loop.Mode { return f.process.mode }
 
-// A process is an ended process of a plain run.
+// A process is a finished execution of the package's test binary.
 type process struct {
 	loop.Ended
 	mode    loop.Mode
@@ -58,8 +59,8 @@ func start(ctx context.Context, test loop.Test, m loop.Mode) *process {
 // maxEarlyEnds is how many tests may terminate their process, as by a crash, before the remaining tests are given up.
 const maxEarlyEnds = 5
 
-// runAll runs all tests, and returns the first process. If a test ends its process, the others run again without it,
-// so that an accepted crash hides nothing else.
+// runAll runs all tests, and returns the first process. If a test terminates its process, the remaining tests run again
+// without that test, so that a crash which the user has accepted hides no other failure.
 func (r *Run) runAll(ctx context.Context, test loop.Test, m loop.Mode) (first *process) {
 	first = start(ctx, test, m)
 	for p, ends := first, 1; ; p, ends = start(ctx, test, m), ends+1 {

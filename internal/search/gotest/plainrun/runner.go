@@ -33,9 +33,11 @@ type Options struct {
 // Config says what runs, and where.
 type Config struct {
 	Options
-	Mode     loop.Mode // only with Run, Skip, Short and Args
-	Tags     string
-	Outside  bool
+	Mode loop.Mode // only its fields Run, Skip, Short and Args are set
+	Tags string
+	// Outside lets the tests reach real servers.
+	Outside bool
+	// Tree keeps the runs from changing the user's files.
 	Tree     *sourcetree.Tree
 	Parallel int    // packages at a time; 0: one per core
 	Folder   string // temporary, for the binaries
@@ -113,7 +115,8 @@ func (r *Runner) Name() string {
 	return "go test -race"
 }
 
-// BuildUntested returns an error if go test would fail for one of some packages that have no tests.
+// BuildUntested builds and vets packages that have no tests, and returns an error if go test would fail for any of
+// them.
 func (r *Runner) BuildUntested(ctx context.Context, paths []string) error {
 	if len(paths) == 0 {
 		return nil
@@ -174,8 +177,8 @@ func (r *Runner) Start(ctx context.Context, runs []*Run) {
 	}
 }
 
-// Await waits until all runs have ended, or until none has ended for the time patience, unless that is 0. It returns
-// the runs that have ended, in their order. The caller must not use the other runs.
+// Await waits until all runs have ended. If patience is not 0, it also returns when no run has ended for that long. It
+// returns the runs that have ended, in their order. The caller must not use the other runs.
 func (r *Runner) Await(patience time.Duration) []*Run {
 	for isQuiet := false; len(r.ended) < len(r.started) && !isQuiet; {
 		var quiet <-chan time.Time
@@ -201,7 +204,7 @@ func (r *Runner) Stop(selects func(path string) bool) {
 	}
 }
 
-// execute makes a run, unless the cache has its pass.
+// execute makes a run, unless the cache says that it has passed before.
 func (r *Runner) execute(ctx context.Context, run *Run) {
 	if run.isEmpty || run.Problem != nil {
 		return

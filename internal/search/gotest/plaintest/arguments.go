@@ -16,8 +16,8 @@ import (
 // errNoArgument reports that a value must come from an earlier call.
 var errNoArgument = errors.New("no value can be made of this type")
 
-// expression returns Go code for the argument of type t that package sim/ops generates for a choice. number is a Go
-// expression to add to a numeric argument, or empty.
+// expression returns Go code for the argument of type t that package sim/ops generates for a choice, the index of one
+// of the type's few values. number is a Go expression to add to a numeric argument, or empty.
 func (w *writer) expression(t types.Type, choice int, number string) (string, error) {
 	for _, made := range w.made {
 		if types.Identical(made.of, t) {

@@ -17,29 +17,30 @@ const (
 	testFor       = 2 * time.Second // how long the test repeats the calls
 	maxCall       = 5 * time.Second // A call that takes longer counts as hung.
 	maxEnding     = 2 * time.Second // A goroutine that takes longer to end counts as leaked.
-	maxTook       = 2 * time.Second // how long a call may take by itself
+	maxTook       = 2 * time.Second // the longest duration of a sequential call for which a test is written
 	shortWait     = 10 * time.Millisecond
-	endedContext  = "ended"
-	endingContext = "ending"
+	endedContext  = "ended"  // the variable with a context that is already cancelled
+	endingContext = "ending" // the variable with a context that times out soon
 )
 
-// writer writes the calls of a program.
+// writer writes the body of a plain Go test that reproduces a failure of ops.Check. It writes the calls of the
+// failure's program, the generated set of concurrent calls that has failed.
 type writer struct {
 	*check
 	Finding
 	program program.Program
 	imports map[string]string // names by path, besides the file's imports
 
-	subject     types.Type
+	subject     types.Type // the type under test
 	subjectName string
 	operations  map[string]*operation
-	made        []argumentFunction
-	taken       map[string]bool // names of variables
+	made        []argumentFunction // the functions that generate arguments
+	taken       map[string]bool    // names of variables
 
-	before, after []*call
-	beside        [][]*call
-	recorded      int // calls whose results are compared
-	waits         bool
+	before, after []*call   // the sequential calls before and after the concurrent calls
+	beside        [][]*call // the concurrent calls, by goroutine
+	recorded      int       // the number of calls whose results are compared
+	waits         bool      // Some call may rightly block forever.
 }
 
 // ownNames has the variables and packages that the written statements may use.
@@ -132,6 +133,7 @@ func (w *writer) resolveAll() error {
 		if err != nil {
 			return err
 		}
+		// Distribute the results of the setup calls over the goroutines, as their arguments.
 		var shared []value
 		for i, v := range owned {
 			if i%len(w.program.Beside) == g {
@@ -168,7 +170,7 @@ func (w *writer) declarations(b *strings.Builder, round string) {
 	}
 }
 
-// construction returns the statement that makes a value.
+// construction returns the statement that constructs the value under test.
 func (w *writer) construction() string {
 	if literal, ok := w.call.Args[1].(*ast.FuncLit); ok {
 		if len(literal.Body.List) == 1 {
@@ -232,7 +234,7 @@ func (w *writer) round(compare bool) string {
 	return b.String()
 }
 
-// callStatements returns the calls, and what waits for them.
+// callStatements returns the source of the calls, and of the code that waits for their goroutines.
 func (w *writer) callStatements(compare bool) string {
 	var b strings.Builder
 	next := 0 // the index of the next call whose results are compared

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// operation is a function that the test passes to ops.Check, and that programs call.
+// operation is a function that the test passes to ops.Check. A program, which is a generated list of calls, calls these
+// functions. This file turns the calls into Go source for a test that does not need package ops.
 type operation struct {
 	expression ast.Expr
 	signature  *types.Signature
@@ -20,7 +21,7 @@ type operation struct {
 	mustReturn bool   // whether the operation has the rule ops.Returns
 }
 
-// argumentFunction makes the arguments of a type. It is the function of ops.Arg.
+// argumentFunction is a function that the test passes to ops.Arg. It generates the arguments of one type.
 type argumentFunction struct {
 	of         types.Type
 	expression ast.Expr
@@ -32,12 +33,12 @@ type call struct {
 	program.Call
 	operation *operation
 	arguments []string
-	guard     string     // a variable that must not be nil
+	guard     string     // a variable among the arguments; the call is made only if it is not nil
 	results   []string   // the variable for each result; "" for a result that is not needed
 	records   []textForm // the text form of each result that is compared
 }
 
-// operationsOf reads the arguments of Check.
+// operationsOf fills w.operations and w.made (the argument functions) from the arguments of the call of ops.Check.
 func (w *writer) operationsOf() error {
 	if w.call.Ellipsis.IsValid() {
 		return errors.New("the operations are not written in the call of ops.Check")
@@ -67,7 +68,7 @@ func (w *writer) operationsOf() error {
 	return nil
 }
 
-// argOption returns the type and the function of ops.Arg.
+// argOption returns the generated type and the function, if argument has the form ops.Arg(function).
 func (w *writer) argOption(argument ast.Expr) (types.Type, ast.Expr, bool) {
 	option, ok := argument.(*ast.CallExpr)
 	if !ok || len(option.Args) != 1 || !w.isOps(option.Fun, "Arg") {
@@ -80,7 +81,8 @@ func (w *writer) argOption(argument ast.Expr) (types.Type, ast.Expr, bool) {
 	return signature.Results().At(0).Type(), option.Args[0], true
 }
 
-// withoutRules returns the function in ops.Once(function) or ops.Named("Put", function).
+// withoutRules unwraps the function from rules such as ops.Once(function) or ops.Named("Put", function). mustReturn
+// reports whether one of the rules is ops.Returns.
 func (w *writer) withoutRules(e ast.Expr) (_ ast.Expr, mustReturn bool) {
 	for {
 		rule, ok := e.(*ast.CallExpr)
@@ -107,7 +109,8 @@ type value struct {
 	result int
 }
 
-// resolve finds the arguments of calls that one goroutine makes. owned are the results of earlier calls.
+// resolve finds the arguments of the calls that one goroutine makes. owned are the results of earlier calls that are
+// still available as arguments. It returns the results that are available afterwards.
 func (w *writer) resolve(calls []*call, owned []value) ([]value, error) {
 	for _, c := range calls {
 		o := c.operation

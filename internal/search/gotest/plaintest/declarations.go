@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// withDeclarations adds the other declarations of a file to the body of its test, except those that need package
-// sim/ops. It renames them, because the original file or another plain test may be in the same build.
+// withDeclarations appends the other declarations of the original test file to body, the source of the generated test,
+// except the declarations that need package sim/ops. It adds a hash of the test's name to their names, because the
+// original file or another generated test may be in the same build.
 func (w *writer) withDeclarations(body, test string) string {
 	var names []string
 	for _, declaration := range w.file.Decls {
@@ -36,6 +37,7 @@ func (w *writer) withDeclarations(body, test string) string {
 	return declared.ReplaceAllString(body, fmt.Sprintf("${1}${2}_%04x", uint16(crc32.ChecksumIEEE([]byte(test)))))
 }
 
+// isOfOps reports whether n is an identifier from package sim/ops.
 func (w *writer) isOfOps(n ast.Node) bool {
 	name, ok := n.(*ast.Ident)
 	return ok && w.isOps(name, name.Name)

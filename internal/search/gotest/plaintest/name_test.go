@@ -7,7 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A user may copy the tests of several failures into one package, so their names must differ.
+// A user may copy the tests of several failures into one package, so their names must differ. Each case has the name of
+// a test and a generated program, in which ";" separates the goroutines and "," the calls of one goroutine.
 func TestDifferentProgramsHaveDifferentNames(t *testing.T) {
 	long := strings.Repeat("Put,", 20)
 	seen := map[string]string{}

@@ -23,7 +23,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// Finding is the failure that the written test has to show.
+// Finding is a failure of ops.Check, which the written test has to reproduce without windtunnel. Its program is the
+// generated set of concurrent calls that has failed.
 type Finding struct {
 	program.Finding
 	program.Specification
@@ -59,7 +60,8 @@ func Write(ctx context.Context, folder string, flags []string, f Finding) (Sourc
 	return c.write(f)
 }
 
-// WriteChecked is Write for a test that is in no file. text is the source of the only file in the syntax of pkg.
+// WriteChecked is Write for a test that is not on disk. pkg is its type-checked package, which has a single file, and
+// text is the source of that file.
 func WriteChecked(pkg *packages.Package, text []byte, f Finding) (Source, error) {
 	c := &check{pkg: pkg, file: pkg.Syntax[0], text: text}
 	c.find(f.Line)
@@ -172,7 +174,7 @@ func (c *check) textOf(n ast.Node) string {
 
 func (c *check) offset(at token.Pos) int { return c.pkg.Fset.Position(at).Offset }
 
-// source returns the file: the test with the body in the place of the call of Check.
+// source returns the file of the new test: the original test function, with body in place of the call of Check.
 func (w *writer) source(body string) (Source, error) {
 	type change struct {
 		from, to int
@@ -215,7 +217,7 @@ func (w *writer) source(body string) (Source, error) {
 
 var notInNames = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
-// maxName is the length of a test's name.
+// maxName is the maximum length of a test's name.
 const maxName = 80
 
 // testName returns "TestPool_full_Put_then_Len_Close" for the program "Put,Len;Close" of the subtest TestPool/full.

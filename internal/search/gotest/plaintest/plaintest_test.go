@@ -17,7 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/plaintest"
 )
 
-// findings are the findings of the types in testdata, with a regular expression for what the plain tests print.
+// findings are the failures that ops.Check finds in the types in testdata. program is the failing set of calls, in the
+// syntax of program.Parse. prints is a regular expression for the output of the plain test, which reproduces the
+// failure without windtunnel.
 var findings = []struct {
 	test, program, kind, prints string
 }{
@@ -33,7 +35,7 @@ var findings = []struct {
 	{
 		"TestCounter", "before:3xAdd;Add,Receipt;Twice;after:Sum",
 		"the last calls show a state that no sequential order leads to",
-		`the calls return \d+, which they do in no sequential order`, // without the receipt
+		`the calls return \d+, which they do in no sequential order`, // The result of Receipt is left out.
 	},
 }
 
@@ -90,7 +92,7 @@ func build(t *testing.T, folder, binary string, files map[string]string) {
 	require.NoError(t, err, "%s", out)
 }
 
-// specification runs the calls of a program one after the other.
+// specification returns what the calls of a program do when they run one after the other.
 func specification(t *testing.T, binary, test, text string) program.Specification {
 	t.Helper()
 	command := exec.Command(binary, "-test.run=^"+strings.ReplaceAll(test, "/", "$/^")+"$")

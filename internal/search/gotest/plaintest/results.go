@@ -10,14 +10,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// textForm says how a result of a call is compared, as text.
+// textForm says how the generated test formats a result of a call, to compare it as text.
 type textForm struct {
 	result int // the index among the call's results
 	verb   string
 	exists bool // compare only whether the result is nil
 }
 
-// of returns the expression for an argument of fmt.Sprintf.
+// of returns the Go expression by which value is passed to fmt.Sprintf.
 func (f textForm) of(value string) string {
 	if f.exists {
 		return value + " != nil"
@@ -25,6 +25,7 @@ func (f textForm) of(value string) string {
 	return value
 }
 
+// sprintf returns the Go expression that formats the arguments, each by its form in records.
 func sprintf(arguments []string, records []textForm) string {
 	if len(arguments) == 1 && records[0].verb == "%v" {
 		return fmt.Sprintf("fmt.Sprint(%s)", arguments[0])
@@ -61,7 +62,7 @@ func formatOf(t types.Type, number int) (textForm, bool) {
 	return textForm{}, false
 }
 
-// expected returns what the test prints for a result, from the text in a Specification.
+// expected returns what the generated test prints for a result. text is how package sim/ops has recorded that result.
 func (f textForm) expected(t types.Type, text string) string {
 	switch {
 	case f.exists:
@@ -138,8 +139,8 @@ func recordedOf(calls []*call) int {
 	return n
 }
 
-// These are the messages with which a plain test fails. The test may use only the standard library, so it cannot report
-// a typed record.
+// These are the messages with which a plain test, a generated test for ordinary go test, fails. The test may use only
+// the standard library, so it cannot report a typed record.
 const (
 	failsHang  = "a call never returns"
 	failsLeak  = "goroutines are left"

@@ -28,7 +28,8 @@ const (
 	maxBurstStall = 10 * time.Millisecond
 )
 
-// bursts plans the runs of burstArm.
+// bursts plans the runs of burstArm, the strategy that makes bursts. A race is represented by a mutation: the delay
+// that would reverse it.
 type bursts struct {
 	quiet   burstParent      // the latest quiet run with at least minBigRaces races
 	parents []burstParent    // bursts, each with the races that it has exposed
@@ -43,8 +44,8 @@ type burstParent struct {
 	races []mutation
 }
 
-// available reports whether the test gets bursts after some runs. With few races, single delays go first: every race
-// is soon tried, and adding delays one by one is more precise than a burst.
+// available reports whether the test gets bursts after the given number of runs. With few races, single delays go
+// first: every race is soon tried, and adding delays one by one is more precise than a burst.
 func (b *bursts) available(runs int) bool {
 	races := len(b.quiet.races)
 	return races >= 2*minBigRaces || races > 0 && runs >= runsPerRace*races
@@ -70,10 +71,12 @@ func burstRaces(p Plan, r overlay.Result, found []mutation) []mutation {
 	case len(races) < minBigRaces:
 		return nil
 	}
-	return slices.DeleteFunc(findRaces(Plan{generation: 1}, r, moduleSite), useless) // see assignSlot
+	// Find the races again as for a burst, which tracks many goroutines better.
+	return slices.DeleteFunc(findRaces(Plan{generation: 1}, r, moduleSite), useless)
 }
 
-// learn takes the result of burstRaces for a run.
+// learn records the races that burstRaces has returned for the run of p, and keeps that run as a parent if it is
+// useful.
 func (b *bursts) learn(p Plan, races []mutation) {
 	if p.generation > 0 {
 		races = slices.Clone(slices.DeleteFunc(races, func(m mutation) bool { return b.usual[unorderedPair(m)] }))

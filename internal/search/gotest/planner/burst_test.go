@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// haystack is a program with many races, half of which are in another package. Reversing one particular race exposes a
-// further race, and the run fails if that race is reversed, too.
+// haystack simulates a run of a program with many races, half of which are in another package. Reversing one particular
+// race exposes a further race, and the run fails if that race is reversed, too.
 func haystack(p Plan, races uint32) (r overlay.Result) {
 	race := func(n uint32) (reversed bool) {
 		order := []uint32{2 * n, 2*n + 1}
@@ -41,6 +41,8 @@ func haystack(p Plan, races uint32) (r overlay.Result) {
 	return r
 }
 
+// searchHaystack plans up to 40 runs of haystack, and reports whether one of them fails. bursts allows bursts, which
+// are runs that reverse many races at once.
 func searchHaystack(bursts bool, races uint32) (g *Planner, plans []Plan, found bool) {
 	g = New(Options{Bursts: bursts, Module: "/m", Folder: filepath.FromSlash("/m")})
 	for len(plans) < 40 && g.Ready() {

@@ -20,7 +20,7 @@ import (
 // it lists, or none. Such a stale entry only wastes one run.
 type Corpus map[string][]Entry
 
-// An Entry is a run with the features that it is kept for.
+// An Entry is the plan of a run, with the features for which the corpus keeps that run.
 type Entry struct {
 	Plan
 	Features []Feature `json:"features"` // sorted
@@ -55,8 +55,8 @@ func Merge(corpora ...Corpus) Corpus {
 	return all
 }
 
-// minimize assigns each feature to the simplest entry that has it. It returns the entries with the most features, the
-// simplest first.
+// minimize assigns each feature to the simplest entry that has it, and drops the entries that get none. If more than
+// maxEntries remain, it keeps the entries with the most features. The result has the simplest entry first.
 func minimize(entries []Entry) []Entry {
 	byID := map[string]Entry{}
 	for _, e := range entries {

@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// Two orders of operations have the same OrderClass exactly if the swapped operations commute. The arguments of touch
+// are the goroutine, the point, the kind of access, and the object's address.
 func TestOrdersAreEquivalentIfOperationsCommute(t *testing.T) {
 	class := func(visits ...shm.Visit) uint64 { return OrderClass(overlay.Result{Visits: visits}) }
 	for name, c := range map[string]struct {

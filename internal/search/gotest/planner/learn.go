@@ -32,7 +32,7 @@ func (g *Planner) learn(r *run) {
 	if r.arm < arms {
 		g.reward[r.arm] = movingAverage(g.reward[r.arm], novel > 0)
 	}
-	if r.arm == deadlineArm {
+	if r.arm == deadlineArm { // o.held: a goroutine was delayed until a timer fired
 		g.tolerance = movingAverage(g.tolerance, o.held)
 	}
 	if len(fresh) > 0 && !g.options.OnlyBlind && r.arm.isContinued() {
@@ -121,7 +121,9 @@ func (g *Planner) consider(m mutation, r *run, context uint64) {
 	if g.options.OnlyBlind || !simplest && !m.follows {
 		return
 	}
-	if m.arm == siteArm && m.onPath { // All accesses to files are recorded, so an access without a race needs no delay.
+	// A site is a call site. All accesses to files are recorded, so an access to a file (onPath) without a race needs
+	// no delay.
+	if m.arm == siteArm && m.onPath {
 		return
 	}
 	if parent.depth() > 0 {
@@ -157,7 +159,7 @@ func (g *Planner) consider(m mutation, r *run, context uint64) {
 }
 
 // armOf returns the arm whose share of the runs is used to try a delay. A mutation of a run of deadlineArm or
-// dependencyArm stays in that arm, so that it takes no runs from the races of the module.
+// dependencyArm stays in that arm, so that it takes no runs from pairArm, which tries the races in the user's module.
 func armOf(m mutation, parent Plan) arm {
 	switch {
 	case m.arm == deadlineArm || parent.hasDeadline():

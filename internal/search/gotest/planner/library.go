@@ -32,7 +32,8 @@ func libraryRaces(p Plan, r overlay.Result) []mutation {
 		}
 		return v, true
 	})
-	// A delay lets all other goroutines run, so one race of each line is enough: the one with the shortest delay.
+	// A delay lets all other goroutines run, so one race of each line is enough: the race that needs the shortest
+	// delay.
 	slices.SortStableFunc(found, func(a, b mutation) int { return int(a.places[0].least) - int(b.places[0].least) })
 	var races []mutation
 	for _, m := range found {

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// delayedIn returns the goroutines that a search delays if each of its runs has the same visits.
+// delayedIn returns the goroutines that a search delays if each of its runs has the same visits. A visit is a
+// goroutine's recorded access to an object, such as a lock or a file, at a point.
 func delayedIn(visits ...shm.Visit) map[uint32]bool {
 	g, delayed := New(Options{}), map[uint32]bool{}
 	for seed := uint64(0); seed < 60 && g.Ready(); seed++ {
@@ -25,9 +26,10 @@ func delayedIn(visits ...shm.Visit) map[uint32]bool {
 func TestTheStandardLibraryIsDelayedOnlyAtSharedObjects(t *testing.T) {
 	call := func(goroutine, point uint32) shm.Visit {
 		v := touch(goroutine, point, shm.Writes, 7)
-		v.Inner = 1
+		v.Inner = 1 // the access is made outside of the module's own code
 		return v
 	}
+	// Goroutine 9 runs only code of the standard library. It is delayed only if two goroutines use object 7.
 	unlock := shm.Visit{Goroutine: 9, Point: 1, Inner: 3, Access: shm.Releases, Object: 7}
 	require.True(t, delayedIn(call(1, 1), unlock, call(2, 1))[9])
 	require.False(t, delayedIn(call(1, 1), unlock, call(1, 2))[9])

@@ -14,7 +14,7 @@ type Novelty struct {
 	Last int `json:"last_run"`
 }
 
-// Add counts the new features of the next run, whose index is from 0.
+// Add records that the next run had the given number of new features. index is the run's position, from 0.
 func (n *Novelty) Add(index, features int) {
 	period := bits.Len(uint(index+1)) - 1
 	if period == len(n.New) {

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A Feature is the hash of something that a run has seen.
+// A Feature is the hash of something that a run has seen, such as a call site, a pair of sites that race, or a fault
+// that had an effect.
 type Feature uint32
 
 // The kinds of features.
@@ -28,7 +29,7 @@ func featureOf(kind int, hash uint64) Feature { return Feature(choice.Mix(uint64
 type Observation struct {
 	features  []Feature
 	mutations []mutation
-	races     []mutation                  // the races that a burst can reverse
+	races     []mutation                  // the races that a burst, a run with many aimed delays, can reverse
 	starts    []nodes.Trigger             // the first start of each node
 	places    nodes.Trigger               // the places at which the run's goroutines can be held
 	order     uint64                      // a hash of the order in which goroutines ran; 0: not known
@@ -41,11 +42,11 @@ type Observation struct {
 // pair of call sites that race. A fault is aimed at a trigger, such as a message or a write.
 type mutation struct {
 	feature Feature // the pair, site or trigger
-	arm     arm
+	arm     arm     // the way of planning a run that the mutation belongs to
 	weight  float64 // up to 1; high for what is rare
 	// follows says that the mutation comes after the latest change of the run's plan, and depends on that change.
 	follows    bool
-	proximity  float64    // up to 1, for a delay that comes right after that change
+	proximity  float64    // up to 1; high for a delay that comes right after that change
 	code       [2]Feature // the mutation's two sites, or its trigger twice
 	longWeight float64    // for a site, the weight of a long delay there
 	times      int        // how often the run had the feature
@@ -72,8 +73,8 @@ func (p place) sameDelay(other place) bool {
 	return p.goroutine == other.goroutine && p.point == other.point && p.least == other.least
 }
 
-// Observe finds the features of a run, and its mutations. A run that has failed has no mutations: most would only fail
-// again.
+// Observe finds the features of a run, and its mutations. A run that has failed has no mutations, because most mutated
+// runs would only fail again.
 func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	var o Observation
 	if p.Final() || r.TimedOut { // How far a run gets before its time limit depends on the machine.
@@ -139,7 +140,7 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	return o
 }
 
-// stallFor returns the shortest stall that outlasts a time, or a kind above MaxLongStall if none does.
+// stallFor returns the shortest kind of delay that lasts longer than gap, or a kind above MaxLongStall if none does.
 func stallFor(gap time.Duration) overlay.Kind {
 	kind := overlay.MinStall
 	for kind <= overlay.MaxLongStall && kind.Stall() <= gap {

@@ -59,6 +59,7 @@ type places struct {
 	all    []*heldPlace // in the order in which they were seen
 }
 
+// heldPlace is what is known about one place at which a goroutine can be held.
 type heldPlace struct {
 	nodes.Place
 	runs, passes int // the number of runs that have reached the place, and their total passes through it
@@ -67,8 +68,8 @@ type heldPlace struct {
 	limit        float64        // the limit on the mean number of holds that a run plans at this place
 }
 
-// learn records the places of a run. It returns how many of them have had some kind of fault during a hold for the
-// first time.
+// learn records the places of a run, which t reports. It returns the number of new pairs of a place and a kind of fault
+// during a hold there.
 func (ps *places) learn(t nodes.Trigger) (novel int) {
 	if t.Places == nil {
 		return 0
@@ -138,8 +139,8 @@ func (ps *places) plan(random *rand.Rand) (holds []nodes.Hold) {
 	return holds
 }
 
-// planned returns the mean number of holds that a run plans at a place. A frequent place gets fewer, because random
-// delays and production hit it anyway.
+// planned returns the mean number of holds that a run plans at a place. A place that runs pass often gets fewer holds,
+// because bugs there are likely to show anyway, under random delays or in production.
 func (ps *places) planned(p *heldPlace, scale float64) float64 {
 	weight := scale / float64((1+p.holds)*(1+p.holds)) / math.Sqrt(p.frequency())
 	return min(weight/ps.reach(p), p.limit)

@@ -14,7 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// searchPlaces searches a workload that passes each of 2,000 places 200 times. It returns the plans.
+// searchPlaces searches a workload that passes each of 2,000 places 200 times, and returns the plans of its runs. A
+// place is a line of source, with its caller, at which a run can have a hold: a goroutine stands still there while a
+// fault begins.
 func searchPlaces(g *Planner, runs int) (plans []Plan) {
 	kinds := []string{nodes.HoldKind, "restart"}
 	for seed := range uint64(runs) {
@@ -43,7 +45,7 @@ func TestTheNextSearchHoldsOtherPlaces(t *testing.T) {
 	require.Equal(t, plans, searchPlaces(New(Options{Cluster: true}), 20), "the plans follow from the seeds")
 	counts := first.Places()
 	require.Equal(t, 2000, counts.Seen)
-	require.Greater(t, counts.Held, counts.Met)
+	require.Greater(t, counts.Held, counts.Met) // Met counts the places at which a fault has begun during the hold.
 	require.Greater(t, counts.Met, 300)
 	for _, e := range first.Corpus() {
 		require.Empty(t, e.Holds)
@@ -67,7 +69,7 @@ func TestHoldsReachTheLateStepsOfARareOperation(t *testing.T) {
 	ps.learn(run)
 	held, late := 0, 0
 	for seed := range uint64(runs) {
-		first := math.MaxInt // The node gets no holds for a while after the first, and the operation ends meanwhile.
+		first := math.MaxInt // the earliest step with a hold; the operation ends before the node can get a second hold
 		for _, h := range ps.plan(rand.New(rand.NewPCG(seed, 0))) {
 			first = min(first, h.Place[0].First)
 		}

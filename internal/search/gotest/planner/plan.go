@@ -23,18 +23,21 @@ type Plan struct {
 	// InDependency says that one of the delays was aimed at a line of a dependency. It does not change the run.
 	InDependency bool `json:"in_dependency,omitempty"`
 
-	// A plan with Holds, Targets or Conditions is never mutated, so the corpus does not store these fields.
+	// A plan with Holds, Targets or Conditions is never mutated into new plans, so the corpus does not store these
+	// fields.
 	Holds   []nodes.Hold `json:"-"`
-	Targets []shm.Target `json:"-"`
-	// Conditions has the choices of another run, whose time of day and short reads this one repeats.
+	Targets []shm.Target `json:"-"` // lines of source at which the run injects random delays
+	// Conditions has the choices of another run. This run repeats that run's time of day and short reads.
 	Conditions map[string]int `json:"-"`
 
-	generation int // for a burst (see burst.go), its generation from 1; otherwise 0. No corpus has bursts.
-	described  bool
+	// For a burst, a run that reverses many races at once (see burst.go), generation counts from 1; otherwise it is 0.
+	// No corpus has bursts.
+	generation int
+	described  bool // see NeedsEvents
 }
 
-// NeedsEvents reports whether the run must record its events with stacks, so that the planner learns the packages of
-// its sites.
+// NeedsEvents reports whether the run must record its events with stacks, so that the planner learns which package each
+// call site belongs to.
 func (p Plan) NeedsEvents() bool { return p.described }
 
 // Delay is an overlay.Delay, as a corpus stores it.
@@ -61,7 +64,7 @@ func (p Plan) cost() int {
 	switch {
 	case p.generation > 0 || len(p.Holds) > 0:
 		return 3 * class
-	// With a high cost, a simpler plan that later reaches the same features still counts them as new.
+	// With a high cost, a simpler plan that later reaches the same coverage still counts it as new.
 	case p.InDependency || p.hasDeadline():
 		return 2*class + p.depth()
 	case !p.Quiet:
@@ -85,10 +88,12 @@ func (p Plan) runID() uint64 {
 	return choice.HashString(0, p.id())
 }
 
+// hasLongDelay reports whether one of the plan's delays is longer than overlay.MaxStall.
 func (p Plan) hasLongDelay() bool {
 	return slices.ContainsFunc(p.Delays, func(d Delay) bool { return d.Kind.Stall() > overlay.MaxStall.Stall() })
 }
 
+// hasDeadline reports whether one of the plan's delays lasts until a timer fires.
 func (p Plan) hasDeadline() bool {
 	return slices.ContainsFunc(p.Delays, func(d Delay) bool { return d.Kind == overlay.Deadline })
 }

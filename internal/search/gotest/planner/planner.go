@@ -23,7 +23,7 @@ const (
 	burstArm                 // adds many delays at once, in a test with many races
 	busyArm                  // preempts goroutines at random, as a busy machine does
 	startArm                 // interrupts the first start of a node
-	holdArm                  // holds goroutines at many places, and begins faults meanwhile
+	holdArm                  // holds goroutines at many places in the source, and begins faults meanwhile
 	arms                     // the number of arms
 	siteArm                  // not an arm of its own: its mutations are for pairArm and longArm
 	corpusArm                // An entry of the corpus runs again.
@@ -39,8 +39,9 @@ type Options struct {
 	LongDelays bool // goroutines may be delayed for longer than overlay.MaxStall
 	OnlyBlind  bool // no run is mutated; features are still counted
 	Corpus     []Entry
-	Held       Held // from the corpus
-	// Busy gives most runs delays of up to MaxBusyStall. Points is the number of points in a run without delays.
+	Held       Held // the holds of earlier searches, from the corpus
+	// Busy imitates a busy machine: most runs get delays of up to MaxBusyStall. Points is the number of points in a run
+	// without delays.
 	Busy   bool
 	Points uint64
 	// Planner, if it is set, makes all plans.
@@ -68,19 +69,19 @@ type Planner struct {
 	options Options
 	stored  []Entry // the entries of the corpus that have not been planned yet
 	planned int
-	learned int          // the number of runs, from the first, whose results have been learned
-	open    map[int]*run // the planned runs that have not been learned yet, by index
-	made    map[uint64]bool
+	learned int             // the number of runs, from the first, whose results have been learned
+	open    map[int]*run    // the planned runs that have not been learned yet, by index
+	made    map[uint64]bool // the IDs of the plans made so far, so that none is made twice
 
 	costs    map[Feature]int // the cost of the simplest plan that has had a feature
 	baseline map[Feature]int // the most times that a run without delays and faults has had a feature
 	orders   map[uint64]bool // the orders of goroutines in the runs without random delays
-	kept     []Entry
+	kept     []Entry         // the new entries for the corpus
 	novelty  Novelty
 
-	workload  bool // a run has had a ready-made workload
-	bursts    bursts
-	places    places
+	workload  bool   // a run has used a ready-made workload of package cluster
+	bursts    bursts // the state of burstArm
+	places    places // the state of holdArm
 	starts    []Plan // the plans of startArm that have not run
 	pools     [arms]pool
 	reward    [arms]float64 // the moving average of the fraction of an arm's runs that had a new feature
@@ -178,7 +179,7 @@ func (g *Planner) Quiet() int { return g.learned - g.novelty.Last }
 // Novelty returns when features were new.
 func (g *Planner) Novelty() Novelty { return Novelty{}.Plus(g.novelty) }
 
-// Places returns how many places the holds have covered.
+// Places returns at how many places in the source the holds have stopped goroutines.
 func (g *Planner) Places() PlaceCounts { return g.places.counts() }
 
 // Held returns the holds of this search and of the earlier ones, for the corpus.

@@ -15,8 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// staircase is a program that needs three changes, each of which makes the next possible: a delay, a fault and another
-// delay. The run with all three fails. The program also has frequent, harmless races.
+// staircase simulates a run of a program whose bug needs three changes to the default schedule, each of which makes the
+// next possible: a delay, a fault and another delay. The run with all three fails. The program also has frequent,
+// harmless races.
 func staircase(p Plan) (o Observation, fails bool) {
 	var r overlay.Result
 	var triggers []nodes.Trigger
@@ -36,8 +37,8 @@ func staircase(p Plan) (o Observation, fails bool) {
 	return Observe(p, r, triggers), fails
 }
 
-// search makes runs of the staircase on workers, which end in a random order. It returns the plans, and the number of
-// the first run that has failed.
+// search makes runs of staircase on parallel workers, so the runs end in a random order. It returns the plans, and the
+// number of the first run that has failed.
 func search(g *Planner, runs, workers int) (plans []Plan, failed int) {
 	random := rand.New(rand.NewPCG(uint64(workers), 0))
 	var running []int
@@ -61,6 +62,7 @@ func TestSearchFindsABugThatNeedsThreeChanges(t *testing.T) {
 	plans, failed := search(g, 60, 1)
 	require.NotZero(t, failed)
 	require.Equal(t, Plan{Seed: 1000}, plans[0], "a seed alone repeats the first run")
+	// A blind run draws all its delays from its seed, without guidance from earlier runs.
 	require.True(t, slices.ContainsFunc(plans[openingRuns:], Plan.Blind), "some runs stay blind")
 	require.False(t, slices.ContainsFunc(plans, Plan.hasLongDelay))
 	require.Equal(t, 60-g.Novelty().Last, g.Quiet())
@@ -183,7 +185,8 @@ func TestSecondFaultIsAimedAtWhatTheFirstHasRepeated(t *testing.T) {
 }
 
 // countPlans searches a program with races of the module, races of a dependency, and a pending timer. It returns how
-// many of 200 plans delay the dependency, and how many wait for the timer.
+// many of 200 plans delay the dependency, and how many delay a goroutine until the timer fires. Without
+// toleratesTimeout, the runs do not report the latter delays as taken.
 func countPlans(t *testing.T, toleratesTimeout bool) (dependency, deadline int) {
 	t.Helper()
 	g := New(Options{})

@@ -14,14 +14,15 @@ import (
 // maxCandidates is the size of a pool. Beyond it, the half with the lowest priority is dropped.
 const maxCandidates = 4096
 
-// A candidate is a mutation of a run that has ended: a delay or a fault that a later run can add to that run's plan.
+// A candidate is a mutation of a run that has ended: a delay or a fault that a later run can add to that run's plan. A
+// delay has several places, the points at which it can be added.
 type candidate struct {
 	mutation
 	parent Plan
 	tries  int
-	form   nodes.Form // the form of the fault in the candidate's latest try
+	form   nodes.Form // the variant of the fault in the candidate's latest try
 	// action identifies what the candidate does, across all runs. inContext identifies the same action only among runs
-	// with the context of the candidate's parent; see Planner.contextOf.
+	// whose plans are similar to the candidate's parent; see Planner.contextOf.
 	action, inContext uint64
 }
 
@@ -34,8 +35,8 @@ func newCandidate(m mutation, parent Plan, context uint64) *candidate {
 // A pool has the candidates of one arm, which is one way to plan a run.
 type pool struct {
 	candidates []*candidate
-	tries      map[uint64]int // by candidate.action, and by candidate.inContext
-	forms      map[triedForm]int
+	tries      map[uint64]int    // by candidate.action, and by candidate.inContext
+	forms      map[triedForm]int // how often each form has been tried
 }
 
 // triedForm is a form of a fault on a node.

@@ -21,8 +21,8 @@ const (
 	timerSlot  = 0  // the slot for the latest timer among an event's causes
 
 	maxRecent       = 32 // how many recent accesses of an object a new access is compared with
-	maxRecentOfSite = 6
-	maxPlaces       = 6
+	maxRecentOfSite = 6  // how many of these accesses may be from one site
+	maxPlaces       = 6  // how many places (points at which to delay) a mutation keeps
 	hotVisits       = 32 // after this many visits of both sites, only some of their races are examined
 )
 
@@ -39,7 +39,7 @@ func (c *clock) join(other *clock) {
 // goroutine is what is known of a goroutine, up to a visit.
 type goroutine struct {
 	clock   clock
-	slot    int          // the index in clocks; 0 if the goroutine has visited no site yet, or has lost its slot
+	slot    int          // the index in each clock; 0 if the goroutine has visited no site yet, or has lost its slot
 	awaited uint64       // the object for which the goroutine has waited last
 	stall   overlay.Kind // the longest of its delays in this run
 	call    access       // the first point of its latest call of a library
@@ -49,16 +49,16 @@ type goroutine struct {
 type access struct {
 	shm.Visit       // Point is where the goroutine is delayed: for a library, at the beginning of the call
 	position  int32 // the position among the run's visits, from 1
-	slot      int
+	slot      int   // the slot of its goroutine in each clock
 }
 
 // races is the state of findRaces.
 type races struct {
 	goroutines map[uint32]*goroutine
-	slots      int
+	slots      int                    // the number of slots that were assigned
 	recycles   bool                   // see assignSlot
 	owners     [clockSlots]*goroutine // the goroutine that has each slot, if slots are recycled
-	signals    map[uint64]*clock      // by object
+	signals    map[uint64]*clock      // by object, the causes of the signals that were sent on it
 	recent     map[uint64][]access    // by object
 	visits     map[uint32]int         // by site
 
@@ -71,7 +71,7 @@ type races struct {
 	byFeature map[Feature]int
 }
 
-// A view returns a visit as one analysis of a run sees it. It is not ok if that analysis ignores the visit.
+// A view returns a visit as one analysis of a run sees it. ok is false if that analysis ignores the visit.
 type view func(shm.Visit) (seen shm.Visit, ok bool)
 
 // moduleSite is the view in which sites are lines of the module, and a call of a dependency is one step.
@@ -86,8 +86,8 @@ func dependencySite(v shm.Visit) (shm.Visit, bool) {
 	return v, true
 }
 
-// findRaces returns a mutation for each pair of sites that race in a run, for each site, and for each site at which a
-// deadline can pass.
+// findRaces returns the mutations, or delays, that can be added to the plan p of the run r: one for each pair of sites
+// that race, one for each site, and one for each site at which a deadline can pass.
 func findRaces(p Plan, r overlay.Result, see view) []mutation {
 	s := races{
 		goroutines: map[uint32]*goroutine{}, signals: map[uint64]*clock{}, recent: map[uint64][]access{},
@@ -167,7 +167,8 @@ func (s *races) visit(v shm.Visit, position int32) {
 	}
 }
 
-// noteWaking prefers a site for long delays if it has just woken a goroutine, which may have waited with a timeout.
+// noteWaking prefers a site for long delays if its call has just woken a goroutine, which may have waited with a
+// timeout.
 func (s *races) noteWaking(call access, position int32) {
 	if call.Site != 0 && call.Inner == 0 && call.position == position-1 {
 		s.found[s.byFeature[featureOf(siteFeature, uint64(call.Site))]].longWeight = 1
@@ -175,8 +176,8 @@ func (s *races) noteWaking(call access, position int32) {
 }
 
 // assignSlot gives a goroutine its slot in the clocks. A big test has hundreds of goroutines, of which most have ended.
-// So in a burst (see burst.go), a goroutine takes over the slot that has been idle longest, instead of sharing a slot
-// with an active goroutine.
+// So in a burst (a run that reverses many races; see burst.go), a goroutine takes over the slot that has been idle
+// longest, instead of sharing a slot with an active goroutine.
 func (s *races) assignSlot(g *goroutine) {
 	g.slot = 1 + s.slots%(clockSlots-1)
 	s.slots++
@@ -290,7 +291,9 @@ func (s *races) race(first, second *access, g *goroutine) {
 // nearStall is the longest delay for which two visits count as close: 0.6 ms.
 const nearStall = overlay.MinStall + 3
 
-// note adds a place to the mutation of a feature.
+// note adds the first access as a place, a point at which to delay, to the mutation of f. A feature is the hash of a
+// site or of a pair of sites. least is the shortest delay that lets the second access overtake the first. The arm a is
+// the planner's strategy that uses the mutation.
 func (s *races) note(f Feature, first, second *access, least overlay.Kind, a arm) {
 	at, known := s.byFeature[f]
 	if !known {

@@ -15,6 +15,8 @@ func touch(goroutine, point uint32, access shm.Access, object uint64) shm.Visit 
 	return shm.Visit{Goroutine: goroutine, Point: point, Site: 100*goroutine + point, Access: access, Object: object}
 }
 
+// wake returns the visit that records that a goroutine is woken by the goroutine by. In these tests, 0 stands for a
+// timer.
 func wake(goroutine uint32, by uint64) shm.Visit {
 	return shm.Visit{Goroutine: goroutine, Access: shm.Wakes, Object: by}
 }
@@ -51,6 +53,7 @@ func TestConflictingAccessesRaceUnlessOneHappensBeforeTheOther(t *testing.T) {
 	} {
 		var got []Delay
 		for _, m := range findRaces(Plan{}, overlay.Result{Visits: c.visits}, moduleSite) {
+			// An arm is a way of planning a run. The mutations of siteArm are aimed at single sites, not at races.
 			if m.arm != siteArm {
 				got = append(got, delaysOf(m)...)
 			}

@@ -27,6 +27,8 @@ func TestEachStartupOperationGetsAFaultBeforeAnyGetsTwo(t *testing.T) {
 }
 
 func TestAReadyMadeWorkloadGetsMoreRunsWithRandomFaults(t *testing.T) {
+	// blindRuns counts the runs, out of 100, whose faults the seed alone draws. ofWorkload says that a built-in
+	// workload of sim/cluster has asked for the faults.
 	blindRuns := func(ofWorkload bool) (blind int) {
 		g, kinds := New(Options{Cluster: true}), []string{"crash", nodes.PowerCut}
 		for seed := range uint64(100) {

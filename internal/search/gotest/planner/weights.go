@@ -10,26 +10,27 @@ import (
 )
 
 // This file has the power schedule of the search, as fuzzers call it: which share of the runs an arm (a way to plan a
-// run; see planner.go) gets, and which of its mutations (a delay or a fault added to an earlier run) go first. A burst
-// is a run that adds many delays at once. The comments say why a weight is above or below 1. The exact value is a
+// run; see planner.go) gets, and which of its mutations (a delay or a fault added to an earlier run) go first. An arm
+// earns a reward when its runs show new behavior. A burst is a run that adds many delays at once. A place is a source
+// position at which a goroutine can be held. The comments say why a weight is above or below 1. The exact value is a
 // heuristic, which `make bugs SET=hard` checks.
 
 // armWeights are the relative numbers of runs, before an arm's results are taken into account.
 var armWeights = [arms]float64{
 	blindArm: 1,  // Random delays reach what no recorded race suggests.
-	pairArm:  4,  // Most bugs of one process are races in the module's own code.
-	aimArm:   2,  // Only clusters have aimed faults.
+	pairArm:  4,  // Delays for pairs of racing call sites: most bugs of one process are such races.
+	aimArm:   2,  // Faults at a message or a write, which only clusters have.
 	longArm:  2,  // The user has asked for long delays.
 	burstArm: 4,  // Only big tests have bursts.
-	busyArm:  16, // Used after short delays have found nothing. Its runs earn no reward, because they have no features.
-	startArm: 3,  // There are few such runs, and each is made once.
+	busyArm:  16, // Random preemption, once short delays have found nothing. Its runs earn no reward.
+	startArm: 3,  // Faults in a node's first start. There are few such runs, and each is made once.
 	holdArm:  8,  // The test has asked for holds, and each run tries dozens of faults.
 
 	libraryArm: 1, // Few tests share objects with library goroutines, and most of those races are harmless.
 
 	// These two compete only with blindArm, for its runs.
-	dependencyArm: 1,   // Most races of a dependency are harmless, but an aimed delay still beats a random delay.
-	deadlineArm:   0.5, // Many tests do not tolerate a timeout, and such a run shows nothing.
+	dependencyArm: 1,   // Most races in a dependency are harmless, but an aimed delay beats a random delay.
+	deadlineArm:   0.5, // Delays until a timer fires. Many tests fail on any timeout, which shows nothing.
 }
 
 const (
@@ -40,8 +41,8 @@ const (
 	workloadBlindWeight = 8
 	// busyLongWeight scales longArm under Options.Busy, where a search with short delays has already found nothing.
 	busyLongWeight = 4
-	// groupLibraryWeight scales libraryArm for a group of tests. Each member has had its own search, so what is left to
-	// find is in the objects that they share.
+	// groupLibraryWeight scales libraryArm for tests that run together in one process. Each test has had its own
+	// search, so the remaining bugs are in the objects that the tests share.
 	groupLibraryWeight = 4
 	// exhaustedWeight scales an arm that has tried each of its mutations: only other lengths and places are left.
 	exhaustedWeight = 0.25
@@ -98,7 +99,8 @@ const (
 // holdGaps are the mean times between the holds of a run. Some systems need seconds to recover from each fault.
 var holdGaps = [...]time.Duration{100 * time.Millisecond, 250 * time.Millisecond, 600 * time.Millisecond}
 
-// timingWeights prefer the faults that interrupt a node between two steps of its own.
+// timingWeights weigh an aimed fault by its timing. They prefer faults that interrupt a node in the middle of an
+// operation, such as right after it has sent a message.
 var timingWeights = [...]float64{
 	nodes.AfterSending: 1, nodes.BeforeReceiving: 0.7, nodes.AfterReceiving: 0.4, nodes.AfterWriting: 0.7,
 }
@@ -122,8 +124,8 @@ func inheritedWeight(parent float64) float64 {
 	return math.Sqrt(parent * math.Sqrt(parent)) // Unlike math.Pow, this gives the same result on every processor.
 }
 
-// accessWeight says how promising a delay before an access is, apart from how rare it is. least is the shortest delay
-// that has an effect.
+// accessWeight says how promising a delay before an access is, apart from how rare the access is. least is the shortest
+// delay that has an effect.
 func accessWeight(first access, least overlay.Kind, a arm) float64 {
 	weight := 1.0
 	if first.Access == shm.Releases {

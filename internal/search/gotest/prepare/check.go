@@ -22,14 +22,15 @@ import (
 //go:embed testdata/known.go
 var program []byte
 
-// knownRuns has the first line that TestRace prints on Linux, by the seed of the run.
+// knownRuns has the first line that TestRace in testdata/known.go prints on Linux, by the seed of the run.
 var knownRuns = []string{
 	"order aaabbbccc, count 9, random 652, 1m0s",
 	"order aacbbbcca, count 6, random 78, 1m0s",
 	"order abacccbba, count 7, random 806, 1m0s",
 }
 
-// check builds the program, and returns an error if one of its runs differs from its known result.
+// check tests whether an overlay works on this machine. It builds testdata/known.go with the overlay, and returns an
+// error if one of that program's runs differs from its known result.
 func check(ctx context.Context, o overlay.Overlay) error {
 	folder, err := group.TempFolder("check")
 	if err != nil {
@@ -79,6 +80,8 @@ func checkSchedules(ctx context.Context, r overlay.Run) error {
 	return nil
 }
 
+// checkGuard requires that a portable build (for macOS or Windows) stops a test that starts a process or connects a
+// real socket.
 func checkGuard(ctx context.Context, r overlay.Run) error {
 	for _, test := range []string{"TestProcess", "TestSocket"} {
 		r.Test = test

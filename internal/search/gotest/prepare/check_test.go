@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
+// The self-check builds a program with the overlay, and compares its runs with their known results.
 func TestTheSelfCheckPasses(t *testing.T) {
 	need.Compiler(t)
 	o, err := Overlay(t.Context(), ".")

@@ -15,15 +15,16 @@ type Line struct {
 	Number int
 }
 
-// Code is the Go source that is inserted for the probes.
+// Code is the Go source that is inserted for the probes. A probe is a statement that records that a run has reached a
+// line.
 type Code struct {
 	Imports string
-	Call    func(index int) string // Call returns the statement for the line with an index.
+	Call    func(index int) string // Call returns the probe for the line at an index of Replace's lines.
 }
 
-// Replace writes copies of the files that contain lines to the folder scratch, with a probe for each line. It adds the
-// copies to replace, which is the file map of an overlay for the go command. placed says which lines have got a probe:
-// only lines within functions do.
+// Replace copies each source file that lines refer to into the folder scratch, with a probe for each of the lines. It
+// adds the copies to replace, which is the file map of an overlay for the go command. placed says which lines have got
+// a probe: only lines within functions do.
 func Replace(replace map[string]string, lines []Line, scratch string, code Code) (placed []bool, err error) {
 	if err := os.MkdirAll(scratch, 0o700); err != nil {
 		return nil, err

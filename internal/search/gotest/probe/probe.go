@@ -17,7 +17,7 @@ type probe struct {
 }
 
 // insert returns a source file with the probes, and with more imports, such as `import x "os"`. placed says for each
-// probe whether it has a place: a line outside of all functions has none.
+// probe whether it was inserted: a probe for a line outside of all functions is not.
 func insert(source []byte, imports string, probes []probe) (changed []byte, placed []bool, err error) {
 	positions := token.NewFileSet()
 	syntax, err := gotool.ParseFile(positions, "", source, parser.SkipObjectResolution)

@@ -19,7 +19,7 @@ import (
 // this kind, so released versions without holds ignore such aims.
 const holdKind = 255
 
-// holdsOfPlace is how many holds an aimed run plans for each hold of the failure.
+// holdsOfPlace is how many holds an aimed run plans at the source line of each hold of the failure.
 const holdsOfPlace = 6
 
 // holdAimsOf returns an aim for each hold among the faults of a cluster's run. Other faults have no source line to aim
@@ -33,7 +33,8 @@ func holdAimsOf(p gotest.Package, faults []overlay.Fault) (aims []settings.Aim, 
 	return aims, len(aims) > 0 && len(aims) <= shm.MaxTargets
 }
 
-// movedHolds returns the holds of a failure that an aim stands for, moved to the lines at which the aim's code is now.
+// movedHolds returns the holds in a failure's choices that the aim a stands for, with their lines updated. spans has
+// the ranges of lines at which the frames of the aim's stack are in the current code.
 func movedHolds(a settings.Aim, spans []span, choices explore.Choices) (moved []nodes.Hold) {
 	for _, h := range nodes.HoldsOf(choices) {
 		if h.Place[0].Has(a.Stack[0].File, a.Stack[0].Number) {
@@ -48,8 +49,8 @@ func movedHolds(a settings.Aim, spans []span, choices explore.Choices) (moved []
 }
 
 // planHolds returns an aimed run of a cluster. It repeats the holds of the failure, with their faults, at other times.
-// An edit may have added points before the one that matters, so the run also varies which pass through the line is
-// held. If the failure has needed faults at random moments, each run has such faults, too.
+// An edit may have added points before the point that matters, so the run also varies which pass through the line is
+// held. If the failure has needed faults at random moments, no run is Quiet, so each has such faults, too.
 func (p Planner) planHolds(seed uint64, random *rand.Rand) planner.Plan {
 	plan := planner.Plan{Seed: seed, Quiet: random.IntN(3) > 0, Conditions: p.choices}
 	for key := range p.choices {

@@ -22,9 +22,9 @@ import (
 // race with a narrow window needs several long delays: one delay that outlasts the sleep, and the failure's original
 // delays, lengthened to outlast that delay.
 type Challenge struct {
-	Planner Planner // has the lines at which the failure has needed delays, if there are any
+	Planner Planner // has the lines at which the failure needed delays, if any
 	Package gotest.Package
-	Usual   overlay.Result // a described run without delays
+	Usual   overlay.Result // a run without delays, with the stacks of its points
 	Longest time.Duration  // No delay needs to be longer than max(Longest, 1.28 s).
 	Seed    uint64
 	// Before is how long the test took when it failed without a long delay, or 0 if the failure needed a long delay.
@@ -38,7 +38,7 @@ type Trial struct {
 	Fails, Recurs bool // whether the run has a failure, and whether that is the recorded one
 	// The runtime has rejected an operation of the program, which a mere timeout cannot explain.
 	Crashes bool
-	OldWait bool          // The run Fails only because it outlasts a wait that the fix has not changed.
+	OldWait bool          // The run fails only because a delay exceeds a wait that the fix has not changed.
 	Took    time.Duration // virtual time until the test has ended
 }
 
@@ -46,7 +46,7 @@ type Trial struct {
 type Outlasted struct {
 	Runs    int           `json:"runs"`
 	Longest time.Duration `json:"longest_ns"`
-	// Needed is the shortest delay at Place that has brought the failure back, or 0 if none has.
+	// Needed is the shortest delay at Place (a file and line) that has brought the failure back, or 0 if none has.
 	Needed time.Duration `json:"needed_ns,omitempty"`
 	Place  string        `json:"place,omitempty"`
 	// Others is the number of further delays of that length that the run may have had.
@@ -56,7 +56,7 @@ type Outlasted struct {
 	// Broken reports that the fix does not work: a busy machine can cause the Needed delay, or the test sleeps instead
 	// of waiting.
 	Broken     bool         `json:"broken,omitempty"`
-	BeforeLock bool         `json:"-"`                    // Place takes a lock whose critical section is too small.
+	BeforeLock bool         `json:"-"`                    // Place locks a mutex whose critical section is too small.
 	Incomplete bool         `json:"incomplete,omitempty"` // Try has ended the challenge.
 	Plan       planner.Plan `json:"-"`                    // the run with the Needed delay
 	// Other describes a run with another failure that may be the same bug, or is nil. That failure is a crash, or
@@ -68,8 +68,8 @@ const (
 	attempts      = 100 // runs with one long delay
 	lockAttempts  = 200 // runs with a delay before each lock
 	jointAttempts = 200 // runs with several long delays
-	// longestKind lasts 82 s. The kinds above overlay.Deadline continue the doubling of stalls, but only in a
-	// shm.Target: a failure file cannot have them.
+	// longestKind is the kind of a delay of 82 s. The kinds above overlay.Deadline each last twice as long as the
+	// previous kind, as stalls do. They are valid only in a shm.Target: a failure file cannot have them.
 	longestKind = overlay.Deadline + 5
 )
 
@@ -157,12 +157,12 @@ func (a Challenge) delayBeforeLocks(o *Outlasted, lines []line) {
 type attempt struct {
 	planner.Plan
 	long  int    // the number of targets that have a long delay
-	skip  int    // the passes through the lines of the first target that come before its delay
+	skip  int    // how often the first target's lines are passed before its delay
 	place string // the source position of the first target
 }
 
-// lateAttempts returns an attempt for each of the last passes through a line of the failure. A race with a shutdown
-// needs a delay there, but a single random delay usually hits an earlier pass.
+// lateAttempts returns an attempt for each of the last executions of a line of the failure. A race with a shutdown
+// needs a delay there, but a single random delay usually hits an earlier execution.
 func (a Challenge) lateAttempts(t target) (late []attempt) {
 	const early, last = 4, 32
 	t.Every = 1
@@ -220,9 +220,10 @@ func (a Challenge) descend(o *Outlasted, tried attempt, kinds []overlay.Kind) (n
 	return needed
 }
 
-// isLikeRecorded reports whether an attempt has one delay, of a length that a busy machine has, at a line of the
-// recorded failure. If the failure has no known line, any line qualifies.
+// isLikeRecorded reports whether an attempt has a single delay, short enough to occur on a busy machine, at a line of
+// the recorded failure. If the failure has no known line, any line qualifies.
 func (a Challenge) isLikeRecorded(tried attempt, length time.Duration) bool {
+	// A target with Ranks sets the priority of goroutines, instead of delaying them at a line.
 	isAimed := func(t target) bool { return t.Ranks == 0 }
 	isTried := func(t target) bool { return t.place == tried.place }
 	return tried.long == 1 && length <= planner.MaxBusyStall.Stall() &&
@@ -235,7 +236,7 @@ func (a attempt) with(kind overlay.Kind) planner.Plan {
 	for i := range a.long {
 		a.Targets[i].Kind, a.Targets[i].Most = uint64(kind), 1
 	}
-	if a.skip > 0 { // A target without a kind consumes the skipped passes, and delays nothing.
+	if a.skip > 0 { // A target without a kind uses up the skipped executions, and delays nothing.
 		a.Targets = slices.Insert(a.Targets, 0, shm.Target{Spans: a.Targets[0].Spans, Every: 1, Most: uint64(a.skip)})
 	}
 	return a.Plan
@@ -297,8 +298,8 @@ func (a Challenge) plan(attempt int, lines []line) (plan planner.Plan, place str
 	return plan, a.placeOf(l), true
 }
 
-// jointAttempt returns an attempt with long delays at one of the lines, and at the lines of the failure.
-// In some attempts a second line replaces these, because a fix may have moved the race.
+// jointAttempt returns an attempt with long delays at one of the given lines, and at the lines of the failure. In some
+// attempts a second random line replaces the failure's lines, because a fix may have moved the race.
 func (a Challenge) jointAttempt(number int, lines []line) attempt {
 	seed := explore.SeedAt(^a.Seed, number+1)
 	random := rand.New(rand.NewPCG(seed, 1))
@@ -311,7 +312,7 @@ func (a Challenge) jointAttempt(number int, lines []line) attempt {
 	return attempt{Plan: plan, long: len(plan.Targets), place: a.placeOf(l)}
 }
 
-// target returns a target for a random pass through the line.
+// target returns a target that delays a random execution of the line.
 func (l line) target(random *rand.Rand) shm.Target {
 	t := shm.Target{Seed: random.Uint64(), Every: uint64(1 + random.IntN(l.points))}
 	t.Spans[0] = shm.Span{File: shm.HashFile(l.File), First: uint64(l.Line), Last: uint64(l.Line)}

@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// A Challenge tries to break a fix with ever longer delays. Here each fixed test is a function from the length of the
+// delay to the result of the run.
 func TestChallengeRejectsASleepButNotAGenerousTimeout(t *testing.T) {
 	const ms = time.Millisecond
 	type test func(delay time.Duration) Trial
@@ -30,6 +32,7 @@ func TestChallengeRejectsASleepButNotAGenerousTimeout(t *testing.T) {
 			return rest(delay)
 		}
 	}
+	// withOldWait adds a timeout that the test already had before the fix.
 	withOldWait := func(d time.Duration, rest test) test {
 		return func(delay time.Duration) Trial {
 			if delay > d {
@@ -40,8 +43,8 @@ func TestChallengeRejectsASleepButNotAGenerousTimeout(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		test   test
-		needed time.Duration
-		broken bool
+		needed time.Duration // the shortest delay that brings the failure back; 0: none does
+		broken bool          // whether the fix is rejected
 	}{
 		"short sleep":            {sleeps(15 * ms), 20 * ms, true},
 		"long sleep":             {sleeps(3000 * ms), 5120 * ms, true},

@@ -23,8 +23,9 @@ import (
 const libraryPrefix = "$GOROOT/src/"
 
 // AimsOf returns an aim for each delay of a run that has recorded its stacks. An aim records the source lines of a
-// delay, so that they can be found after an edit. ok is false if there are too many delays, or if a delay has no stack.
-// For a cluster, AimsOf returns the aims of the holds.
+// delay, so that later runs can delay goroutines there again, even after an edit. ok is false if there are too many
+// delays, or if a delay has no stack. For a run of a cluster, the aims describe its holds (goroutines that stand still
+// while a fault begins).
 func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 	if r.Nodes > 0 {
 		return holdAimsOf(p, r.Faults)
@@ -52,8 +53,9 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 	return aims, true
 }
 
-// anchorsOf returns the innermost line of a stack outside of the standard library, and its next caller in the module.
-// For a goroutine of the standard library, it returns the innermost line that is not part of the operation itself.
+// anchorsOf returns the innermost line of a stack outside of the standard library, and its next caller in the module,
+// as anchors: descriptions by which a line can be found after an edit. For a goroutine of the standard library, it
+// returns the innermost line that is not part of the synchronizing operation itself.
 func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []settings.Anchor) {
 	for _, f := range stack {
 		if len(anchors) == len(shm.Target{}.Spans) || p.Standard(f.File) {
@@ -81,6 +83,8 @@ type span struct {
 	first, last settings.Line
 }
 
+// spansOf finds the anchors of an aim in the present code. scope says whether a span is the anchor's line or its whole
+// function. ok is false if an anchor is not found.
 func spansOf(p gotest.Package, a settings.Aim, scope settings.Scope) (spans []span, ok bool) {
 	for _, anchor := range a.Stack {
 		first, last, ok := evidence.Span(p.Module, anchor, scope)
@@ -130,10 +134,11 @@ type Planner struct {
 	choices explore.Choices
 }
 
+// A target is a range of source lines at which an aimed run injects delays.
 type target struct {
 	shm.Target
-	points int
-	place  string
+	points int    // how many scheduling points of the failing run were within these lines
+	place  string // as in Planner.Places
 }
 
 // NewPlanner looks up the aims of a failure in the present code of a package. choices are the failure's recorded

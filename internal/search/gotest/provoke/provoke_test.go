@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// plannerFor returns the planner for a failure that has a delay at a lock in a file, as another machine would make it.
+// plannerFor returns the planner of aimed runs for a failure that needs a delay at a lock in a file. The failure was
+// found on one machine, and the planner is made on another, which has Go and its module cache below /ci.
 func plannerFor(t *testing.T, kind overlay.Kind, file string) Planner {
 	t.Helper()
 	aims, ok := AimsOf(gotest.Package{Library: "/go/src", ModuleCache: "/mod"}, overlay.Result{Delays: []overlay.Taken{{
@@ -33,6 +34,7 @@ func TestLinesOfLibrariesAreFoundOnAnotherMachine(t *testing.T) {
 	}
 }
 
+// Each key is the kind of delay that a failure needs. The delays of one aimed run add up to at most its value.
 func TestAimedDelaysDoNotAddUpToATimeout(t *testing.T) {
 	for needed, bound := range map[overlay.Kind]overlay.Kind{
 		overlay.Yield: overlay.MaxStall, overlay.MaxStall + 1: planner.MaxBusyStall,

@@ -43,6 +43,7 @@ type baselineRuns struct {
 	key                    string          // the key of the first failure among the runs that have ended
 }
 
+// runsOf returns the counts for a single run.
 func runsOf(r Result) baselineRuns {
 	runs := baselineRuns{aside: r.Replaced}
 	switch {
@@ -123,7 +124,7 @@ func (b Baseline) Plus(aside account.Account) Baseline {
 	return b
 }
 
-// And adds the runs of another baseline to this baseline. The undecided failures of both then get the same ruling.
+// And adds the runs of another baseline to this baseline. One decision then settles whether the failures of both count.
 func (b Baseline) And(other Baseline) Baseline {
 	b.runs = b.runs.plus(other.runs)
 	return b

@@ -20,7 +20,7 @@ import (
 type drawnHarness struct {
 	GoTest
 	t      *rapid.T
-	failed int
+	failed int // the number of processes that have failed
 }
 
 func (h *drawnHarness) Start(_ context.Context, _ Test, p overlay.Run, _ Options) (r Result, _ error) {
@@ -43,6 +43,7 @@ func (h *drawnHarness) Start(_ context.Context, _ Test, p overlay.Run, _ Options
 	return r, nil
 }
 
+// If a process fails and the run is retried, that failure is either reported or counted as set aside.
 func TestNoRetryDropsAFailingProcess(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		for range 10 {

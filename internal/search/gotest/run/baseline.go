@@ -53,7 +53,7 @@ type Baseline struct {
 	// if plain go test cannot show the failure: a data race, a broken assertion, or any failure of a cluster.
 	Found *explore.Found `json:"-"`
 
-	Notes    []string      `json:"notes,omitempty"`    // what the test tried to reach outside
+	Notes    []string      `json:"notes,omitempty"`    // what the test tried to reach outside of the simulation
 	Took     time.Duration `json:"took_ns"`            // A run takes this much real time.
 	Points   uint64        `json:"points"`             // how often the test's goroutines synchronise
 	Steps    uint64        `json:"steps"`              // Steps is 0 if no run has passed.
@@ -102,7 +102,7 @@ type Baseline struct {
 	sockets bool          // the test listens or dials, and could do so with real sockets
 	virtual time.Duration // how long a passing run waits; see verdict.OwnDuration
 	runs    baselineRuns
-	ruling  account.Reason // why Judge has set aside the failures of this baseline, or of the baseline that it replaces
+	ruling  account.Reason // why Judge has set aside the failures of this baseline, or of the one it replaces
 }
 
 // NoReason replaces the reason of a test that skips itself without giving a reason.
@@ -142,7 +142,8 @@ func (t Test) examineCounting(ctx context.Context) Baseline {
 
 // examine returns the baseline for the date and the kind of sockets that t has.
 func (t Test) examine(ctx context.Context) Baseline {
-	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
+	// The recorded operations show whether a deadline can pass.
+	first, err := t.Run(ctx, Options{visits: t.With == nil})
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
 	if b.Obstacle == Writes {
@@ -273,6 +274,7 @@ func tooSlow(limit time.Duration) string {
 	return fmt.Sprintf("a run takes longer than %v", limit.Round(unit))
 }
 
+// obstructed returns the baseline with an obstacle and its description.
 func (b Baseline) obstructed(o Obstacle, problem string) Baseline {
 	b.Obstacle, b.Problem = o, problem
 	return b

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Judge asks account.Decide about the failing runs of the baseline. run makes the control runs. The returned baseline
-// has these runs set aside, unless their failure counts.
+// Judge asks account.Decide whether windtunnel has caused the failing runs of the baseline. run makes the control runs.
+// stands reports that the failure counts; otherwise the returned baseline has these runs set aside.
 func (b Baseline) Judge(f account.Facts, run func(account.Control) account.Outcome) (_ Baseline, stands bool) {
 	reason := account.Decide(f, run)
 	if reason != "" {
@@ -19,7 +19,7 @@ func (b Baseline) Judge(f account.Facts, run func(account.Control) account.Outco
 	return b, reason == ""
 }
 
-// withRealSockets examines the test with real sockets, if the sockets in memory may have caused a problem.
+// withRealSockets examines the test with real sockets, if the simulated in-memory sockets may have caused a problem.
 func (t Test) withRealSockets(ctx context.Context, b Baseline) Baseline {
 	return t.replace(ctx, b, account.Facts{SimulatedSockets: b.mayNeedRealSockets()}, func() (Baseline, bool) {
 		other := t
@@ -42,8 +42,8 @@ func (t Test) withRealDate(ctx context.Context, b Baseline) Baseline {
 	})
 }
 
-// replace calls examine if the facts call for a control run. It returns the better of the given baseline and the new
-// one, with the runs of both.
+// replace calls examine if the facts call for a control run. It returns the better of own and the new baseline, with
+// the runs of both.
 func (t Test) replace(
 	ctx context.Context, own Baseline, facts account.Facts, examine func() (_ Baseline, isBetter bool),
 ) Baseline {
@@ -59,7 +59,7 @@ func (t Test) replace(
 	if !isBetter {
 		return own.And(control)
 	}
-	if !stands { // The control also explains the runs that were stopped.
+	if !stands { // The control run also explains the runs that were stopped at their time limit.
 		own.runs.endedUse, control.ruling = own.runs.stoppedUse, own.ruling
 	}
 	return control.And(own)
@@ -87,8 +87,8 @@ func (b Baseline) mayNeedRealSockets() bool {
 	}
 }
 
-// improves reports whether a baseline with real sockets is better than the one with sockets in memory. A test that
-// waits for its children may only need a longer limit.
+// improves reports whether a baseline with real sockets is better than the baseline with sockets in memory. A test that
+// is too slow because it waits for child processes counts as better: it may only need a longer time limit.
 func (b Baseline) improves(inMemory Baseline) bool {
 	switch {
 	case b.Obstacle == TooSlow:

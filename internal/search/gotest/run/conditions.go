@@ -78,8 +78,9 @@ func distance(variant int, limit time.Duration) time.Duration {
 	return low + (min(2*low, limit)-low)*time.Duration(variant/doublings%fractions)/fractions
 }
 
-// chooseConditions draws the conditions of a run. Installed servers keep the usual time, for which their data was
-// prepared: a key that was set to expire in an hour must still be there.
+// chooseConditions draws the conditions of a run: the shift of its clock, and how TCP writes are split. A run with
+// installed servers begins at the usual time, for which their data was prepared: a key that was set to expire in an
+// hour must still be there.
 func (t Test) chooseConditions(chooser choice.Chooser) (shift time.Duration, splits [shm.SplitGroups]uint8) {
 	if t.model.precedesThird() || t.Traits.UsualConditions {
 		return 0, splits
@@ -102,7 +103,7 @@ func chooseClockShift(chooser choice.Chooser) time.Duration {
 	return b.timeOfDay(stream.Ask(chooser, timeVariants, nil)).Truncate(time.Microsecond) - usualTimeOfDay
 }
 
-// splitWeights makes one run in three split writes.
+// splitWeights are chosen so that one run in three splits its TCP writes.
 var splitWeights = []uint32{2, 1}
 
 // chooseSplits returns the value of overlay.Run.Splits.
@@ -127,7 +128,7 @@ func (t Test) chooseCollections(chooser choice.Chooser) bool {
 }
 
 // neededConditions returns the conditions of a failing run that its failure needs. A run that is not shrunk usually has
-// others, too. fails reports whether a run with some choices has the same failure.
+// unneeded conditions, too. fails reports whether a run with the given choices has the same failure.
 func neededConditions(
 	c narrative.Conditions, choices explore.Choices, fails func(explore.Choices) bool,
 ) narrative.Conditions {

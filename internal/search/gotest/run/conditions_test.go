@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// The conditions of a run are its time of day, and whether TCP reads are split into short reads. By default, neither is
+// changed.
 func TestDefaultChoicesHaveUsualConditions(t *testing.T) {
 	require.Zero(t, chooseClockShift(choice.NewReplayer(nil, nil)))
 	require.Zero(t, chooseSplits(choice.NewReplayer(nil, nil)))
@@ -27,7 +29,7 @@ func TestTimesOfDay(t *testing.T) {
 	}
 }
 
-func TestRunsBeginOnOneDateAndNearItsEnds(t *testing.T) {
+func TestRunsBeginOnOneDateAndOftenNearMidnight(t *testing.T) {
 	lastHour, lastMillisecond, firstHour, split := 0, 0, 0, 0
 	for seed := range uint64(1000) {
 		at := usualTimeOfDay + chooseClockShift(choice.NewSeeded(seed))

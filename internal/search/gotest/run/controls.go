@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// This file gathers the facts of a failing run, and makes the control runs that account.Judge asks for.
+// This file gathers the facts of a failing run, and makes the control runs that account.Judge asks for. The outcome of
+// a control run is account.Stands if it has the failure, too, and account.Gone if it does not.
 
 // trial is one process that was started for a run, with all that is needed to repeat it.
 type trial struct {
@@ -232,10 +233,13 @@ func (t trial) withEarlyTimeout() (trial, account.Outcome) {
 	return t, account.GoneIf(c.Failure == nil && deadline.Taken(c.Result.Result))
 }
 
+// mayBeTimeout reports whether a long delay may have caused the failure by making something time out.
 func (t trial) mayBeTimeout() bool {
 	return t.options.isSearched && t.test.MayBeTimeout != nil && t.hasLongDelay() && t.test.MayBeTimeout(t.Failure)
 }
 
+// hasLongDelay reports whether a goroutine was delayed for longer than overlay.MaxStall. A delay that lasts until a
+// timer fires (overlay.Deadline) counts only if the failure is a wrong result.
 func (t trial) hasLongDelay() bool {
 	return slices.ContainsFunc(t.Delays, func(d overlay.Taken) bool {
 		return d.Point != 0 && d.Kind > overlay.MaxStall &&

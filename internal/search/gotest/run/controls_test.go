@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// funcHarness ends each process as its function says.
+// funcHarness starts no process: its function start returns the result of each run.
 type funcHarness struct {
 	GoTest
 	start func(overlay.Run, Options) (Result, error)
@@ -29,6 +29,8 @@ func (h funcHarness) Start(_ context.Context, _ Test, p overlay.Run, o Options) 
 	return h.start(p, o)
 }
 
+// A run may cut its workload short. That can explain a failed check of the test, but not a node's failure or a data
+// race.
 func TestAShortWorkloadExplainsOnlyFailuresOfTheTestItself(t *testing.T) {
 	after := func(short bool, f explore.Failure) bool {
 		return trial{Result: Result{Verdict: verdict.Verdict{Failure: &f}, short: short}}.failsAfterShortWorkload()
@@ -51,6 +53,7 @@ func TestFailureStaysInDoubtIfALongerWorkloadPasses(t *testing.T) {
 }
 
 func TestTimeoutInARunServerIsCheckedInANewProcess(t *testing.T) {
+	// repeated is the CPU time of the run in the new process, and doubts is the expected text about the stopped run.
 	for repeated, doubts := range map[time.Duration]string{time.Millisecond: "1 run timed out", 6 * time.Second: ""} {
 		h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
 			if !p.Sharing.NewProcess {
@@ -196,6 +199,7 @@ func TestTheListHasExamplesAndFuzzTargets(t *testing.T) {
 	require.Equal(t, []string{"TestX", "FuzzX", "Example"}, names)
 }
 
+// The index of the table is the number of times that the process fails before it passes.
 func TestListingTestsIsAnErrorIfItsFailureDoesNotRecur(t *testing.T) {
 	for failures, isListed := range []bool{true, false, true} {
 		h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {

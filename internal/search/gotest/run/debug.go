@@ -90,7 +90,8 @@ func (t Test) DebugNode(
 }
 
 func (t Test) runInDebugger(ctx context.Context, choices explore.Choices, o Options) error {
-	t.Try(ctx, choices) // A debugger starts only once, so first find out whether the run needs copied folders.
+	// A debugger starts only once, so first find out whether the run needs a private copy of the repository.
+	t.Try(ctx, choices)
 	t.Timeout, o.Chooser = maxDebug, choice.NewReplayer(choices, nil)
 	_, err := t.Run(ctx, o)
 	return err

@@ -11,12 +11,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// deadlineEvery says that one blind run in this many draws a delay until a timer fires. In a blind run, the seed draws
-// all delays.
+// deadlineEvery says that one unguided run in this many may delay a goroutine until a timer fires. A run is unguided if
+// its seed draws all its delays.
 const deadlineEvery = 8
 
-// deadlineFrequency returns overlay.Strategy.Deadline for the blind run of a seed. A run has at most one delay until a
-// timer fires. A longer test draws it less often, or else the delay would always be near the test's beginning.
+// deadlineFrequency returns overlay.Strategy.Deadline for the unguided run of a seed: one in that many points with a
+// pending timer is delayed until the timer fires, or none if it is 0. A run has at most one such delay. A longer test
+// draws it less often, or else the delay would always be near the test's beginning.
 func (t Test) deadlineFrequency(seed uint64) uint64 {
 	if seed == 0 || seed>>10%deadlineEvery != 0 || t.Programs || t.Cluster {
 		return 0
@@ -24,12 +25,14 @@ func (t Test) deadlineFrequency(seed uint64) uint64 {
 	return max(t.Points/4, 2)
 }
 
+// isDeadline reports whether a delay lasts until a timer fires. At point 0, Kind is a scheduling priority instead.
 func isDeadline(d overlay.Delay) bool { return d.Point != 0 && d.Kind == overlay.Deadline }
 
+// drawsDeadline is like isDeadline, for a target: source lines at which a run draws delays.
 func drawsDeadline(t shm.Target) bool { return t.Ranks == 0 && t.Kind == shm.Deadline }
 
-// withoutDelays returns a process without the delays of the kind from, and without all longer delays. It also keeps the
-// process from drawing a delay until a timer fires.
+// withoutDelays returns the settings of a run without the delays of the kind from, and without all longer delays. It
+// also keeps the run from drawing a delay until a timer fires.
 func withoutDelays(p overlay.Run, from overlay.Kind) overlay.Run {
 	p.Strategy.Deadline = 0
 	p.Delays = slices.DeleteFunc(slices.Clone(p.Delays), func(d overlay.Delay) bool {

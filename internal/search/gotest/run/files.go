@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// Tree returns the tree that limits the writes of the test. It is nil for a test with Traits.Confine, which can write
-// only below its TMPDIR.
+// Tree returns the user's source tree, which limits where the test may write. It is nil for a test with Traits.Confine,
+// which can write only below its TMPDIR.
 func (t Test) Tree() *sourcetree.Tree {
 	if t.Traits.Confine != nil {
 		return nil
@@ -18,8 +18,8 @@ func (t Test) Tree() *sourcetree.Tree {
 	return t.SourceTree
 }
 
-// startInView runs a process, with the private folders that its writes need. See package sourcetree. If a write is
-// still refused, the result ends at that write, and refusal is set.
+// startInView runs a test's process in a sourcetree.View, which gives it private copies of the user's folders if its
+// writes need them. If a write is still refused, the result ends at that write, and refusal is set.
 func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Result, refusal, err error) {
 	request := sourcetree.Request{Package: t.Package, Test: t.Name, Once: o.prepare != nil || o.debugger != nil}
 	unjudged := t.Tree().Run(ctx, request, func(ctx context.Context, view sourcetree.View) sourcetree.Ending {

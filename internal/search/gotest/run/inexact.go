@@ -8,16 +8,17 @@ import (
 // A test is inexact if something outside the simulation affects its runs: a child process, the kernel's sockets, or
 // whatever has made the runs of its baseline differ. Its runs are compared by their verdicts instead of their traces.
 
-// inexactTries is how often, at most, a run of an inexact test is made to reproduce its failure.
+// inexactTries is the maximum number of runs of an inexact test that try to reproduce its failure.
 const inexactTries = 5
 
 // mayBeInexact reports whether a run is of a kind that can be searched even if it does not repeat exactly. Runs with
-// faults on nodes, and runs of ops.Check, must repeat exactly.
+// simulated servers or nodes, which may get faults, and runs of ops.Check must repeat exactly.
 func (t Test) mayBeInexact(r Result) bool {
 	return t.With == nil && r.Nodes == 0 && !r.OwnCluster && !r.PlaysPrograms
 }
 
-// isInexact reports whether a run may not repeat exactly. A test may start a child only under some schedules.
+// isInexact reports whether a run may not repeat exactly. It checks the run and not only the test, because a test may
+// start a child process only under some schedules.
 func (t Test) isInexact(r Result) bool {
 	return t.Inexact || t.mayBeInexact(r) && r.Records.Uses.Has(shm.UsesProcess)
 }

@@ -42,15 +42,15 @@ func (t Test) refusedFlag(output string) UnknownFlagError {
 // listTimeout limits how long a test binary may take to list its tests: its init functions and TestMain run first.
 const listTimeout = time.Minute
 
-// exampleLine matches an Example or a fuzz target in the output of -test.list. The patched package testing writes no
-// records for these.
+// exampleLine matches an Example or a fuzz target in the output of -test.list. The patched package testing reports
+// tests to windtunnel in records, but not Examples and fuzz targets.
 var exampleLine = regexp.MustCompile(`(?m)^(Example|Fuzz)[\pL\d_]*$`)
 
 // List implements Harness. It includes the Examples and fuzz targets, which no search runs. The binary lists its tests
 // in a simulated run, because its init functions and its TestMain must not reach real servers.
 func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error) {
 	t.Args, t.Timeout, t.Cover = append(slices.Clip(t.Args), "-test.list=."), listTimeout, nil
-	if t.With != nil { // The test's TestMain may migrate a database, so allow more time.
+	if t.With != nil { // With a database server, TestMain may run migrations, so allow more time.
 		t.Timeout = maxReplay
 	}
 	r, err := t.Run(ctx, Options{})

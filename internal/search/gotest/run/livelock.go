@@ -13,7 +13,8 @@ import (
 // confirmed.
 func (t Test) startEndingLivelock(ctx context.Context, run nodes.Run) (overlay.Result, error) {
 	var inLivelock bool
-	// A run in the user's own folders must clean up.
+	// View.Temporary is set if the run works in the user's own folders. It must then not end early, so that it can
+	// clean up.
 	run.EndsLivelock, run.InLivelock = run.Test.View.Temporary == "", &inLivelock
 	ended, err := run.Start(ctx)
 	isDebugged := run.Debugger != nil || run.Test.Prepare != nil // A debugger starts only once.

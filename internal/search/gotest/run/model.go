@@ -13,8 +13,8 @@ import (
 // change that renumbers delays or power cuts needs a new flag in settings.Features, so that older failure files replay
 // on the machine that recorded them.
 type model struct {
-	version int // the number of an earlier version (see overlay.Run.FirstModel); 0 for lastModel
-	lacks   settings.Features
+	version int               // the version of a stored failure (see overlay.Run.FirstModel); 0 for lastModel
+	lacks   settings.Features // the usual features that this version does not have
 }
 
 // lastModel is the last numbered version of the machine. Later changes are flags in settings.Features.
@@ -33,8 +33,8 @@ func modelOf(file explore.File) model {
 	return model{lacks: settings.UsualFeatures &^ c.Features}
 }
 
-// precedesThird reports whether m is the first or the second model. In these, runs had no conditions (see
-// conditions.go), and keys were derived from the output of tests.
+// precedesThird reports whether m is the first or the second model. In these models, runs did not vary their conditions
+// (see conditions.go), and the keys of failures were derived from the output of tests.
 func (m model) precedesThird() bool { return m == firstModel || m == secondModel }
 
 // guestModel is the version of the simulation of installed servers. Files without this version were recorded when those
@@ -42,7 +42,7 @@ func (m model) precedesThird() bool { return m == firstModel || m == secondModel
 // proves nothing.
 const guestModel = 2
 
-// settings returns what the failure file of a run with some installed servers needs to run it again.
+// settings returns the settings that a failure file needs to repeat a run of the test with the given guests.
 func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
 	c := settings.Config{With: t.With.document(t.Package)}
 	if t.Traits.Recorded != nil {

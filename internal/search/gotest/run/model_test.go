@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// A model is a version of the simulated machine. A failure file records it, so that a replay uses the same version.
 func TestFailureFilesKeepTheVersionOfTheSimulatedMachine(t *testing.T) {
 	for _, m := range []model{currentModel, firstModel, secondModel, thirdModel} {
 		test := Test{Profile: Profile{model: m}}
@@ -34,6 +35,7 @@ func TestAReplayNamesAServerOfAnotherVersion(t *testing.T) {
 }
 
 func TestFaultsAreCountedByKind(t *testing.T) {
+	// Biting counts the injected faults that have had an effect.
 	require.Equal(t, []explore.Fault{{Kind: "crash", Injected: 2, Biting: 1}, {Kind: "partition", Injected: 1}},
 		counts([]overlay.Fault{{Kind: "crash"}, {Kind: "partition"}, {Kind: "crash", Effects: 3}}))
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// withOldWait handles a failure that may only come from outlasting a timeout that the test already had before a fix. It
-// sets the run aside if Test.OutlastsOldWait selects it, and if the run passes when its delays let no timer fire. ok is
-// false if the failure still counts.
+// withOldWait handles a failure that may only come from a delay that outlasts an old wait: a timeout that the test
+// already had before a fix. It sets the run aside if Test.OutlastsOldWait selects it, and if a control run passes in
+// which the delays let no timer fire. ok is false if the failure still counts.
 func (t trial) withOldWait() (_ trial, ok bool) {
 	letsTimersFire := func(d overlay.Taken) bool { return d.Point != 0 && d.Kind > overlay.Yield }
 	if t.test.OutlastsOldWait == nil || t.Nodes > 0 || t.PlaysPrograms || t.Failure.Blocked ||

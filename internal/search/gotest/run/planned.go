@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Planned is a run of a search, with the plan that repeats it. The seed alone may not be enough to repeat it.
+// Planned is a run of a search, with the plan (its seed, delays and faults) that repeats it. The seed alone may not be
+// enough to repeat it.
 type Planned struct {
 	Test Test
 	Plan planner.Plan
@@ -20,7 +21,7 @@ type Planned struct {
 // twinEvery says that one run in this many, beginning with the first, is made twice to check determinism.
 const twinEvery = 64
 
-// Make makes the run and sets its Outcome. diverged is set if the run was made twice, with different traces.
+// Make executes the run and sets its Outcome. diverged is set if the run was executed twice, with different traces.
 func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Divergence) {
 	body := p.Test.body(ctx, p, func(made Result) {
 		if r.Took == 0 {
@@ -77,8 +78,11 @@ func (p *Planned) explore(body explore.Body, twinEvery int) explore.Report {
 	return reports[0]
 }
 
-// applyTo returns the options with which a run follows the plan.
+// applyTo returns the options with which a run follows the plan. answered is called with each choice that the plan does
+// not leave at its default.
 func (p *Planned) applyTo(o Options, answered func(choice.Choice, int)) Options {
+	// The nodes of a cluster have many points, and recording them is costly. So a run of a cluster records them only if
+	// the planner may add delays to it: if it has no random delays (Quiet) and no aimed faults.
 	plan := p.Plan
 	// The nodes of a cluster have many points, and recording them is costly. So only the runs to which the planner adds
 	// delays record them.

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// runChecked runs the process. It checks the result of a run server against a new process when that is due.
+// runChecked runs the process of the trial (one execution of a test binary). If a run server has made the run and
+// needsRepeat says so, it repeats the run in a new process.
 func (t trial) runChecked() trial {
 	t.process.Sharing.ReportsStop = true
 	t = t.runProcess()
@@ -36,7 +37,7 @@ func (t trial) needsRepeat() bool {
 }
 
 // inNewProcess repeats in a new process a run that a run server has made. The result of the new process counts. If the
-// two results differ, the test no longer uses run servers.
+// two results differ, the test is excluded from run servers.
 func (t trial) inNewProcess() trial {
 	fresh := t
 	fresh.process.Sharing.NewProcess = true
@@ -63,7 +64,8 @@ func (t trial) inNewProcess() trial {
 		t.Verdict = verdict.Of(t.test.Package, t.Result.Result, verdict.Rules{}) // for the key of the failed check
 		t.setAside(account.NotRepeated)
 	case isStopped:
-		// The run server has caused the sleep: it lets no other goroutine run during a system call.
+		// If the new process has blocked in a system call, the run server has caused the sleep: the server lets no
+		// other goroutine run during a system call.
 		if fresh.Blocked > 0 {
 			stopped.Slept = 0
 		}
@@ -107,7 +109,8 @@ func (t trial) runProcess() trial {
 	return t
 }
 
-// start is like runProcess, but returns a refused write as refusal instead of judging it.
+// start is like runProcess, but if the sandbox has refused a write to a file, it returns that as refusal instead of
+// judging it.
 func (t trial) start() (_ trial, refusal error) {
 	t.Result, refusal, t.err = t.test.startInView(t.ctx, t.process, t.options)
 	return t.withVerdict(), refusal

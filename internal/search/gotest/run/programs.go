@@ -9,19 +9,19 @@ import "github.com/windtunnel/windtunnel/internal/abi/program"
 const (
 	programsOfRun = 8  // A run of the search executes this many programs.
 	runsOfProgram = 15 // runs of each program
-	runsOfTry     = 40 // Each program of a Play runs this often.
+	runsOfTry     = 40 // runs of each program that a Play names
 )
 
-// Play selects the programs of a run.
+// Play selects which programs a run executes, and how.
 type Play struct {
 	Test     string // the test or subtest that executes the programs; empty if the run generates them
 	Programs []string
 	Specify  bool // report what Programs[0] does sequentially, instead of running it concurrently
 
-	rareControl bool // see program.Work.IsRareControl
+	rareControl bool // a control run: can sequential calls, rarely and at random, give the same wrong result?
 }
 
-// IsSequential reports whether a process makes hundreds of sequential runs.
+// IsSequential reports whether the run calls the operations sequentially, hundreds of times, and not concurrently.
 func (p Play) IsSequential() bool { return p.Specify || p.rareControl }
 
 // work returns what Check does in a run.

@@ -20,7 +20,8 @@ import (
 // This file decides what a refused write means for a run and for a baseline. A write is refused if it would change one
 // of the user's files; see package sourcetree.
 
-// writerIn returns the code of a refused write: the innermost line of the module or, without one, of a dependency.
+// writerIn returns the code that has attempted a refused write: the innermost line of the module or, if the stack has
+// none, of a dependency.
 func (t Test) writerIn(log records.Log) sourcetree.Writer {
 	inModule := func(f records.Frame) bool {
 		name, ok := gotest.Below(t.Package.Module, f.File)
@@ -44,9 +45,9 @@ func isMain(f records.Frame) bool { return f.Function == "main.main" }
 // denial matches the text of the error that a refused write gets.
 var denial = regexp.MustCompile(`(?i)permission denied|EACCES`)
 
-// afterRefusal judges a trial whose run ends at a refused write. A failure before that write counts. Otherwise the run
-// is repeated to its end, because tests often save evidence just before they fail. The trial has no verdict if it then
-// passes, does not end, or reports the refusal itself.
+// afterRefusal judges a trial (the process of one run) that ends at a refused write. A failure before that write
+// counts. Otherwise the run is repeated to its end, because tests often save evidence just before they fail. The trial
+// has no verdict if the repeated run passes, does not end, or reports the refusal itself.
 func (t trial) afterRefusal(refusal error) trial {
 	if t.err != nil && (t.ctx.Err() != nil || t.needsRepeat()) ||
 		t.hasFailed() && (t.CheckFailed || len(t.Records.Race) > 0 || t.Failure.Invariant) {

@@ -44,8 +44,8 @@ func refusalOf(r overlay.Result, refused []nodes.Refusal) error {
 }
 
 // serverAt returns the value of --with and the name of the server that usually listens on a port, or empty strings. It
-// also accepts a port that is near the usual number, or ends with it, because Compose files and CI often move a
-// database there.
+// also accepts a port that resembles the usual one, such as 5433, 15432 or 54321 for 5432, because Compose files and CI
+// often move a database there.
 func serverAt(port int) (flag, name string) {
 	const nearby = 10
 	isLike := func(usual int) bool { return port%10_000 >= usual && port%10_000 < usual+nearby || port/10 == usual }
@@ -68,8 +68,8 @@ func namesDockerHost(note string) bool {
 	return address != "" && strings.HasSuffix(note, " "+address)
 }
 
-// SplitNotes separates the notes about what a test has tried to reach outside from the notes about what the simulation
-// lacks.
+// SplitNotes divides the notes that a run has recorded into two lists: what the test has tried to reach outside the
+// simulation, and the features that it has used but the simulation lacks.
 func SplitNotes(notes []string) (outside, lacking []string) {
 	for _, note := range notes {
 		list := &outside
@@ -103,7 +103,7 @@ const firstRandomPort = 32768
 func (t Test) Remedy(r Result) string {
 	hasDocker := t.With != nil && t.With.hasDocker()
 	var flags, names, limits []string
-	sought := r.Sought
+	sought := r.Sought // the ports of localhost at which the test has found no server
 	if slices.ContainsFunc(r.Notes, namesDockerHost) {
 		sought = append(slices.Clip(sought), shm.DockerPort)
 	}
@@ -127,7 +127,7 @@ func (t Test) Remedy(r Result) string {
 		}
 	}
 	var all []string
-	// If the test has passed without skips, it has expected the exits in r.exits.
+	// r.exits describes the containers that have failed. A test that has passed without skips has expected that.
 	if !r.Passed || r.Failure != nil || len(r.Skipped) > 0 {
 		all = slices.Concat(r.exits, t.With.missingLogin(r))
 	}
@@ -149,8 +149,8 @@ func (t Test) Remedy(r Result) string {
 
 const withoutDocker = "configure the service to start no containers, and name its servers with --with"
 
-// serviceLimit returns the remedy for a server that windtunnel races would refuse as a further value of --with, or
-// nothing. The arguments are the results of serverAt.
+// serviceLimit returns the remedy if the test belongs to windtunnel races, and that command would refuse the server as
+// a further value of --with. Otherwise it returns "". The arguments are the results of serverAt.
 func (t Test) serviceLimit(value, name string) string {
 	switch server, _ := parseServer(value); { // parseServer fails only for dockerServer.
 	case !t.Traits.IsService:

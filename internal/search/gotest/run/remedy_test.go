@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// A remedy is the advice that is printed for a test which could not run. Result.Sought has the ports of localhost at
+// which the test has found no server.
 func TestRemedyNamesTheMissingFlags(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "tcp://192.0.2.1:4243")
 	remedy := func(test Test, r overlay.Result) string { return test.Remedy(Result{Result: r}) }
@@ -29,6 +31,8 @@ func TestRemedyNamesTheMissingFlags(t *testing.T) {
 		remedy(with, overlay.Result{Sought: []int{2375, 5432}}))
 }
 
+// The test has asked for something that windtunnel does not simulate. Its run then does not count, unless it had failed
+// before that request.
 func TestRefusedRequestVoidsARunUnlessTheTestFailedEarlier(t *testing.T) {
 	refused := []nodes.Refusal{{What: "the program pg_dump", At: 2 * time.Second}}
 	failedAt := func(at time.Duration) overlay.Result {
@@ -68,6 +72,7 @@ func TestRemedyNamesTheMissingLogin(t *testing.T) {
 	}
 }
 
+// A service is the program under windtunnel races. The value of --with that a remedy advises must be valid there.
 func TestAServiceAcceptsTheServersThatARemedyNames(t *testing.T) {
 	service := Test{Traits: Traits{IsService: true}}
 	for _, port := range []int{5432, 15432, 3306, 6379, 6380} {

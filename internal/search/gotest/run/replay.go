@@ -20,15 +20,15 @@ const maxReplay = 5 * time.Minute
 
 // ForReplay returns the test with the settings that reproduce a failure. It also returns the file with the key that its
 // failure has in the present code and this version of windtunnel. It makes a trial run without delays, to find out
-// whether the test generates programs or starts nodes.
+// whether the test starts nodes, or generates programs (sequences of calls) with package sim/ops.
 func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.File) {
 	t = t.asRecorded(file)
 	if probe, err := t.Run(ctx, Options{}); portable.Refused(err) {
 		t.NeedsLinux = err
 	} else if err == nil { // Any other error recurs in the replay, which reports it.
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
-		// Use the recorded date unless it makes the test fail in another way, as it may after a certificate was
-		// renewed.
+		// Keep the recorded date for the simulated clock, unless that date makes the test fail in another way, as it
+		// may after a certificate was renewed.
 		if !t.begins.IsZero() && probe.Failure != nil && !StoredIn(t.Package, file).Is(probe.Failure) {
 			probe.Aside = account.Decide(account.Facts{SimulatedDate: true}, func(account.Control) (o account.Outcome) {
 				t, o = t.withPresentDate(ctx, probe.Failure)
@@ -68,13 +68,13 @@ func (t Test) asRecorded(file explore.File) Test {
 		t.storedRace = new(StoredIn(t.Package, file))
 	}
 	if gotest.NeedsDeadline(file.Choices) && verdict.IsWrongResult(verdict.CauseOf(file)) {
-		t.LongDelays = true // The search that has written the file had that flag.
+		t.LongDelays = true // The search that has written the file had --long-delays.
 	}
 	return t
 }
 
-// ReplayCluster replays and describes the failure of a test with its own cluster in the same run, without the trial run
-// of ForReplay. It is not ok for other failures, or if the run differs from the recorded one.
+// ReplayCluster uses a single run to replay and describe the failure of a test that starts its own cluster. It leaves
+// out the trial run of ForReplay. ok is false for other failures, or if the run differs from the recorded run.
 func (t Test) ReplayCluster(
 	ctx context.Context, file explore.File,
 ) (_ Test, answer explore.Answer, a narrative.Narrative, ok bool) {
@@ -100,9 +100,9 @@ func StoredIn(p gotest.Package, file explore.File) verdict.Stored {
 	return verdict.StoredIn(p, file, HasGuessedKey(file))
 }
 
-// PreviousKeys returns the failure of a run with some choices, and the keys that it may have had in the version
-// of windtunnel that wrote the stored failure. It returns nothing, and makes no run, if no version has named such
-// failures differently.
+// PreviousKeys runs the test with the given choices. It returns the failure, and the keys that this failure may have had
+// in the version of windtunnel that wrote the stored failure. It returns nothing, and makes no run, if no version has
+// given that kind of failure another key.
 func (t Test) PreviousKeys(
 	ctx context.Context, stored verdict.Stored, choices explore.Choices,
 ) (*explore.Failure, []string) {

@@ -32,41 +32,43 @@ type Options struct {
 	Play       Play   // ops.Check plays these programs instead of generated ones.
 	Keep       string // the folder for the disks of nodes, as their latest power cuts leave them
 
-	schedule   *choice.Schedule // replaces the schedule of the Chooser
-	targets    []shm.Target
-	mutated    bool            // The plan changes an earlier run, so it draws no delay until a timer fires.
+	schedule *choice.Schedule // replaces the schedule of the Chooser
+	targets  []shm.Target     // the source lines at which the run draws random delays
+	// The plan modifies an earlier run, so no random delays of the kind "until a timer fires" are added.
+	mutated    bool
 	isSearched bool            // whether this is a run of Scenario or Planned
-	visits     bool            // The run records its visits, for the planner.
+	visits     bool            // The run records the points that goroutines pass, for the planner.
 	fullLength bool            // Workloads last for their longest time.
-	twin       bool            // see runserver.Options
+	twin       bool            // The run uses a separate run server, to check that the start is deterministic.
 	prepare    func(*exec.Cmd) // see overlay.Run
 	debugger   nodes.Debugger  // see nodes.Run
 
-	task *control.SharedTask // The run exists only to compute this result.
+	task *control.SharedTask // If task is set, the run only computes a result that other runs share.
 }
 
 // Result is a run that has ended, with its verdict.
 type Result struct {
 	overlay.Result
 	verdict.Verdict
-	Triggers   []nodes.Trigger // A fault could have been aimed at these events of a cluster.
+	Triggers   []nodes.Trigger // the events of a cluster at which a fault could have been injected
 	OwnCluster bool            // the test has started nodes by package sim/cluster
 	Took       time.Duration   // Took is real time.
-	// Refused is the error of Run if that error is a *RefusedError, a portable.NeedsLinux, or a refused write. If a run
-	// fails after a refused write, Run returns no error, but Refused still has that write.
+	// Refused is the error of Run if that error is a *RefusedError, a portable.NeedsLinux, or a write to a protected
+	// file that windtunnel has refused. If a run fails after a refused write, Run returns no error, but Refused still
+	// has that write.
 	Refused error
 	// Aside says why the run's outcome does not count. If it is set, even a run without a Failure does not count as
 	// passed.
 	Aside account.Reason
-	// Replaced has the other processes of the run that have failed, with the reasons why they do not count.
+	// Replaced counts the other executions of this run that have failed but were set aside, with the reasons.
 	Replaced account.Account
 
-	failsAfterRefusal bool
-	declined          string // see writes.Record
+	failsAfterRefusal bool   // The test has failed after a write of it was refused.
+	declined          string // the first protected file to which a hard link has failed
 
-	short bool     // see nodes.Run
+	short bool     // whether the last workload was shortened, and has passed
 	specs int      // the number of selected specs of Ginkgo
-	exits []string // see nodes.LocalRun
+	exits []string // describes each Docker container that has failed by itself
 }
 
 // Unjudged returns why the run is neither a failure nor a pass, or nil.
@@ -213,8 +215,8 @@ func (t Test) process(o Options) overlay.Run {
 	return t.With.withVariables(p)
 }
 
-// Start implements Harness. It starts the process alone, or beside the servers of its localhost. A test that asks for
-// a cluster runs again, as the first node of that cluster.
+// Start implements Harness. It starts the process alone, or together with the servers that the test expects on
+// localhost (--with). A test that asks for a cluster runs again, as the first node of that cluster.
 func (GoTest) Start(ctx context.Context, t Test, p overlay.Run, o Options) (r Result, err error) {
 	switch {
 	case t.With != nil:
@@ -240,7 +242,7 @@ func (GoTest) Start(ctx context.Context, t Test, p overlay.Run, o Options) (r Re
 	return r, err
 }
 
-// startLocal runs the test beside the servers of its localhost.
+// startLocal runs the test together with the servers that it expects on localhost (--with).
 func (t Test) startLocal(ctx context.Context, p overlay.Run, o Options) (Result, error) {
 	local := t.With.localRun()
 	r, err := t.startNodes(ctx, p, o, local)

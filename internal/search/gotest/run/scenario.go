@@ -24,7 +24,7 @@ func (t Test) Scenario(ctx context.Context) explore.Scenario {
 
 // Identity returns the identity of a failure of the test. An accepted failure never has the same identity as a failure
 // that is not accepted. So the runs of a new failure are never counted as accepted, and a new failure never shrinks to
-// an accepted one.
+// an accepted failure.
 func (t Test) Identity(f *explore.Failure) verdict.Identity {
 	id := verdict.IdentityOf(t.Package, f)
 	if len(verdict.OperationsOf(f)) == 0 { // Shrinking must be free to remove operations.
@@ -44,8 +44,9 @@ func (t Test) acceptedBy(f *explore.Failure) string {
 	return ""
 }
 
-// skipsRace is verdict.Rules.SkipsRace: a replay looks for the race of its file, and a search for one that is not
-// accepted. The programs of ops.Check vary enough to show each race first.
+// skipsRace implements verdict.Rules.SkipsRace: it reports whether a data race should count only if the run has no
+// other race. A replay prefers the race of its failure file, and a search prefers a race that is not accepted. No race
+// is skipped in the programs that ops.Check generates: they vary so much that each race comes first in some run.
 func (t Test) skipsRace(f *explore.Failure) bool {
 	if t.storedRace != nil {
 		return !t.Programs && !t.storedRace.Is(f)
@@ -61,7 +62,8 @@ func (t Test) Same(a, b *explore.Failure) bool {
 	return a.Key == b.Key && t.Identity(a) == t.Identity(b)
 }
 
-// Explains reports whether f is the same as a simpler failure, and has all of its verdict.Operations.
+// Explains reports whether f is the same as a simpler failure, and involves all operations (verdict.Operations) that
+// the simpler failure does.
 func (t Test) Explains(simpler, f *explore.Failure) bool {
 	return f != nil && t.Same(simpler, f) && verdict.OperationsOf(f).Include(verdict.OperationsOf(simpler))
 }
@@ -165,7 +167,7 @@ func counts(faults []overlay.Fault) []explore.Fault {
 		}
 		all[at].Injected++
 		if fault.Effects > 0 {
-			all[at].Biting++
+			all[at].Biting++ // The fault has taken effect.
 		}
 	}
 	return all

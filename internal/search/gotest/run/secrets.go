@@ -14,7 +14,8 @@ import (
 // This file keeps the secrets of a command line out of reports. Failure files and printed commands have
 // ${secrets.NAME} in their place, which stands for an environment variable.
 
-// public returns w without its secrets, and the environment variables that hold those secrets.
+// public returns the settings w (the servers, setup command and environment that the flags give a test) without their
+// secrets, and the environment variables that hold those secrets.
 func (w With) public() (With, *redact.Variables) {
 	const minUnique = 12 // A shorter value, as in DESKTOP_SESSION=ubuntu, may have other meanings.
 	v := &redact.Variables{Lookup: os.LookupEnv}
@@ -108,9 +109,10 @@ func expand(text string) string {
 	return expanded[0]
 }
 
-// hideSecrets removes secrets from the texts of a run that has its verdict. A run with Options.Describe learns further
-// secrets from its recorded traffic. But a message that identifies a failure must be the same in every run, so only the
-// secrets that all runs know are removed from it.
+// hideSecrets removes secrets from the texts of a run that has its verdict. known has the secrets of the command line
+// and the environment. A run with Options.Describe (isDescribed) learns further secrets from its recorded traffic. But
+// a message that identifies a failure must be the same in every run, so only the secrets in known are removed from that
+// message.
 func (r *Result) hideSecrets(known *redact.Secrets, isDescribed bool) {
 	if known == nil {
 		return

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/journey"
 )
 
-// StartService starts a test as the first node of a cluster, whose other nodes have the servers of With.
+// StartService starts a test as the first node of a cluster. The other nodes run the service, and the servers that
+// --with has named (t.With).
 func (t Test) StartService(ctx context.Context, p overlay.Run, o Options, service *nodes.Service) (Result, error) {
 	local := t.With.localRun()
 	local.Service = service

@@ -20,6 +20,7 @@ import (
 // kind of start is a recorded choice, and does not depend on whether a server makes the run.
 
 const (
+	// These are the names of the streams of choices that concern the start.
 	programStream     = "program"
 	commonStartStream = "common-start"
 	preemptionStream  = "start-preemption"
@@ -38,11 +39,11 @@ const (
 
 // Start is what the baseline of a test shows about its start.
 type Start struct {
-	Shareable     bool `json:"shareable,omitempty"`
+	Shareable     bool `json:"shareable,omitempty"` // several runs can continue from one start
 	UsesClock     bool `json:"uses_clock,omitempty"`
 	TestUsesClock bool `json:"test_uses_clock,omitempty"`
 	Random        bool `json:"random,omitempty"` // the start draws random numbers, or seeds a generator with the time
-	Costly        bool `json:"costly,omitempty"`
+	Costly        bool `json:"costly,omitempty"` // the start takes at least costlyStart
 	// Concurrent reports that the start launches goroutines, and TestConcurrent that goroutines run during the test.
 	Concurrent     bool `json:"concurrent,omitempty"`
 	TestConcurrent bool `json:"test_concurrent,omitempty"`
@@ -89,7 +90,7 @@ func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 	return choice.NewStream(choice.Config, commonStartStream).Ask(chooser, len(weights), weights) == 1
 }
 
-// choosePreemption returns the value of runserver.Options.Preempts for a run with its own start.
+// choosePreemption reports whether the goroutines of the start are preempted, in a run with its own start.
 func (t Test) choosePreemption(chooser choice.Chooser) bool {
 	if t.model.version != currentModel.version || t.Cluster || t.With != nil {
 		return false
@@ -118,7 +119,8 @@ func firstKey(kind choice.Kind, stream string) string {
 	return choice.Choice{Kind: kind, Stream: choice.NewStream(kind, stream)}.Key()
 }
 
-// withStart returns the process with its kind of start, its conditions (see conditions.go), and its work for ops.Check.
+// withStart completes the settings of the process p: its kind of start, its time of day and splitting of TCP writes
+// (see conditions.go), and the variable that tells ops.Check what to run.
 func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 	common, chooser := t.chooseCommonStart(o.Chooser), o.Chooser
 	if common && t.start.UsesClock {

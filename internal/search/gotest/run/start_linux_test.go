@@ -24,6 +24,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+// TestRunServer checks that a run in a run server (a served run) behaves like a run in a new process. The tests that it
+// runs are in the test module "served". Their flag -start selects what the start of a run does, that is, its package
+// initialization and TestMain.
 func TestRunServer(t *testing.T) {
 	need.Compiler(t)
 	if runtime.GOARCH != "amd64" {
@@ -40,7 +43,7 @@ func TestRunServer(t *testing.T) {
 	}
 }
 
-// searched returns an examined test whose search has had its first seeds.
+// searched returns a test as a search has it after its baseline and its first seeds, when most runs share one start.
 func searched(t *testing.T, p gotest.Package, name string, args ...string) Test {
 	t.Helper()
 	test := Test{Package: p, Name: name, Args: args, RunServers: &runserver.Pool{}}
@@ -73,6 +76,7 @@ func repeatable(r overlay.Result) overlay.Result {
 	return r
 }
 
+// checkGenerated compares served runs of generated programs with the same runs in new processes.
 func checkGenerated(t *testing.T, p gotest.Package) {
 	const runs = 50
 	for program := range uint64(need.AtFull(6, 60)) {
@@ -111,6 +115,7 @@ func checkArguments(t *testing.T, p gotest.Package) {
 	require.Nil(t, runSeed(t, searched(t, p, "TestArguments"), 1).Failure)
 }
 
+// checkAlone checks which tests count as having only one schedule (Result.Alone), and which count as concurrent.
 func checkAlone(t *testing.T, p gotest.Package) {
 	for name, want := range map[string][2]bool{
 		"TestTable": {true, false}, "TestOneParallel": {true, false}, "TestTwoParallel": {false, false},
@@ -161,6 +166,8 @@ func TestRunServerWithTheRaceDetector(t *testing.T) {
 	require.Greater(t, min(served[true], served[false]), 1, "a process reports a race once, but each run must")
 }
 
+// checkObstacles checks that no run is served after a start or a test does something that a run server cannot repeat,
+// and that the reason is reported.
 func checkObstacles(t *testing.T, p gotest.Package) {
 	for start, want := range map[string]string{"write": "changes files", "open": "file open", "thread": "its thread"} {
 		test := searched(t, p, "TestStart", "-start="+start)
@@ -176,7 +183,7 @@ func checkObstacles(t *testing.T, p gotest.Package) {
 	require.Contains(t, process.Sharing.Pool.Cost(p.Binary).Obstacle, "starts a process")
 }
 
-// Neither a short limit nor an obstacle of one test keeps the other tests from using the run server.
+// One test's short time limit or obstacle does not keep the other tests from using the run server.
 func checkOtherTestsStayServed(t *testing.T, p gotest.Package) {
 	process := unusualRun(t, p, "TestProcess", "-start=announce")
 	other := process
@@ -196,6 +203,8 @@ func checkOtherTestsStayServed(t *testing.T, p gotest.Package) {
 	require.Equal(t, string(before.Output), string(after.Output), "it has the ID of the server")
 }
 
+// checkRepeats checks that a failure of a served run is repeated in a new process, and counts only if it fails there
+// too. TestPid fails only in a server.
 func checkRepeats(t *testing.T, p gotest.Package) {
 	onlyServed, always := searched(t, p, "TestPid"), searched(t, p, "TestStart")
 	always.Name = "TestFails" // A baseline of TestFails would try other seeds.
@@ -210,6 +219,7 @@ func checkRepeats(t *testing.T, p gotest.Package) {
 	require.Contains(t, onlyServed.RunServers.Cost(p.Binary).Obstacle, "different in a new process")
 }
 
+// checkFailedStart checks that a crash or a hang in the start of a server is reported as a doubt.
 func checkFailedStart(t *testing.T, p gotest.Package) {
 	for start, want := range map[string]string{"crash": "failed but did not fail again", "block": "timed out"} {
 		test, doubts := searched(t, p, "TestStart", "-start="+start), ""
@@ -221,6 +231,7 @@ func checkFailedStart(t *testing.T, p gotest.Package) {
 	}
 }
 
+// checkStartsVary checks that some runs still have their own start, and another time of day.
 func checkStartsVary(t *testing.T, p gotest.Package) {
 	test, starts, shifted := searched(t, p, "TestStart", "-start=clock"), map[string]bool{}, 0
 	for seed := range uint64(160) {
@@ -235,7 +246,8 @@ func checkStartsVary(t *testing.T, p gotest.Package) {
 	require.Positive(t, shifted)
 }
 
-// unusualRun returns a run at another time of day, for which a server is ready.
+// unusualRun starts a run server for a test, and returns a run of that test whose clock is shifted by an hour. Some of
+// the tests misbehave only at such a time of day.
 func unusualRun(t *testing.T, p gotest.Package, name string, args ...string) overlay.Run {
 	t.Helper()
 	test := searched(t, p, name, args...)
@@ -246,7 +258,8 @@ func unusualRun(t *testing.T, p gotest.Package, name string, args ...string) ove
 	return process
 }
 
-// A goroutine's scheduling rank applies even if its number equals the value of overlay.Deadline.
+// A Delay at point 0 gives its goroutine a scheduling rank, whose number is in Kind. That must also work if the number
+// equals the value of the kind overlay.Deadline.
 func checkGivenRank(t *testing.T, p gotest.Package) {
 	process := unusualRun(t, p, "TestStart")
 	process.DelaySeed, process.Strategy = 1, overlay.Strategy{Ranked: 1}

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// The start of a run is its package initialization and TestMain. Most runs of a search have the common start, with a
+// fixed seed. One in ownStartEvery has its own start, which follows the run's seed.
 func TestLaterSeedsMostlyShareOnePackageInitialization(t *testing.T) {
 	test := Test{CommonStarts: true, Profile: Profile{Programs: true, start: Start{Shareable: true}}}
 	own, environments := 0, map[string]bool{}
@@ -34,7 +36,7 @@ func TestLaterSeedsMostlyShareOnePackageInitialization(t *testing.T) {
 	require.Len(t, environments, 1)
 }
 
-// Failure files store these keys.
+// Failure files store the keys of these choices, so the keys must not change.
 func TestAReplayInitializesPackagesAsRecorded(t *testing.T) {
 	choices := explore.Choices{"seed program 0": 5, "config common-start 0": 1}
 	require.True(t, Test{}.process(Options{Chooser: choice.NewReplayer(choices, nil)}).Sharing.CommonStart)

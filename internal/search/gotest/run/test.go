@@ -35,7 +35,7 @@ type Test struct {
 	Traits  Traits
 	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
 	LongDelays bool
-	// Features has the settings.BusyFeatures of the test's runs.
+	// Features has the costly features of the simulation (settings.BusyFeatures) that the test's runs use.
 	Features settings.Features
 	// These three fields apply to the runs of Scenario and Planned. MayBeTimeout selects the failures that get a
 	// control run without long delays. With MarksTimeouts, every failure gets that control run, but its result only
@@ -48,7 +48,8 @@ type Test struct {
 	// AcceptedBy, if it is set, returns the file that accepts a failure of a scenario, or "".
 	AcceptedBy func(scenario string, f *explore.Failure) string
 	// OutlastsOldWait, if it is set, gets each failing run of a search or a replay in which timers may fire during a
-	// delay, with its log of operations. The runs that it selects get the control run of withOldWait.
+	// delay, with its log of operations. It reports whether the delay has outlasted a timeout that the test already had
+	// before a fix. Such a run gets the control run of withOldWait.
 	OutlastsOldWait func(Result) bool
 	// Horizon, unless it is 0, is the virtual time after which a run of Scenario with nodes ends without a failure.
 	Horizon time.Duration
@@ -61,12 +62,12 @@ type Test struct {
 
 	SourceTree   *sourcetree.Tree // If it is nil, all runs take place in the user's module.
 	RunServers   *runserver.Pool  // If it is nil, each run is a new process.
-	CommonStarts bool             // most seeds draw the common start
+	CommonStarts bool             // most seeds share one package initialization; see start.go
 
 	saw    func(Result)    // called with each run; nil if runs may be concurrent
-	probed account.Account // see ReplayBody
+	probed account.Account // the account of the trial run of ForReplay; see ReplayBody
 
-	noOtherSchedules bool // see Reexamine
+	noOtherSchedules bool // a failing baseline is not tried under other schedules; see Reexamine
 }
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.
@@ -92,8 +93,8 @@ type Profile struct {
 	storedRace  *verdict.Stored // the data race of the replayed file, or nil
 	servers     bool            // some of the test's nodes run installed servers
 	begins      time.Time       // see Baseline.Begins
-	model       model
-	start       Start
+	model       model           // the version of the simulated machine
+	start       Start           // what the baseline shows about package initialization and TestMain
 	// hasWrongResult says that a control run has confirmed a wrong result. All copies of a test with Programs share
 	// it.
 	hasWrongResult *atomic.Bool
@@ -131,7 +132,7 @@ type Harness interface {
 
 // Traits say how the runs of a kind of test differ from the runs of a Go test, which has the zero value.
 type Traits struct {
-	UsualConditions bool // Runs have neither another time of day nor short reads.
+	UsualConditions bool // Runs begin at the usual time of day, and their TCP writes are not split.
 	JudgedAtEnd     bool // A run that breaks an invariant still has its full length.
 	IsService       bool // The tests are groups of windtunnel races, which has other flags than windtunnel test.
 

@@ -16,16 +16,17 @@ func TestARunFailsIfItExceedsGoTestsTimeoutButItsBaselineDoesNot(t *testing.T) {
 		return []overlay.Taken{{Delay: overlay.Delay{Point: 1, Kind: kind}}}
 	}
 	for name, c := range map[string]struct {
-		baseline time.Duration
+		baseline time.Duration // the virtual time that the test takes without delays
 		run      overlay.Result
 		fails    bool
 	}{
 		"lost wake-up":  {time.Second, overlay.Result{Virtual: over, Delays: delay(overlay.Yield)}, true},
 		"in time":       {time.Second, overlay.Result{Virtual: GoTestTimeout}, false},
 		"long baseline": {over, overlay.Result{Virtual: time.Hour}, false},
-		"own stall":     {time.Second, overlay.Result{Virtual: over, Delays: delay(overlay.MaxLongStall)}, false},
-		"own deadline":  {time.Second, overlay.Result{Virtual: time.Hour, Delays: delay(overlay.Deadline)}, false},
-		"cluster":       {time.Second, overlay.Result{Virtual: time.Hour, Nodes: 2}, false},
+		// In this case and the next, a long delay that windtunnel has injected may explain the time.
+		"own stall":    {time.Second, overlay.Result{Virtual: over, Delays: delay(overlay.MaxLongStall)}, false},
+		"own deadline": {time.Second, overlay.Result{Virtual: time.Hour, Delays: delay(overlay.Deadline)}, false},
+		"cluster":      {time.Second, overlay.Result{Virtual: time.Hour, Nodes: 2}, false},
 	} {
 		next := overlay.Result{Virtual: c.baseline}
 		test := Test{Name: "TestX", Harness: funcHarness{start: func(overlay.Run, Options) (Result, error) {

@@ -35,7 +35,8 @@ func buildModule(t *testing.T, name string, flags ...string) gotest.Package {
 	return packages[0]
 }
 
-// withLines replaces each {mark} in a text with the position of the line that has it as its comment.
+// withLines replaces each {name} in a text with the file and line, in the test module, that ends in the comment "//
+// name".
 func withLines(t *testing.T, p gotest.Package, text string) string {
 	t.Helper()
 	return regexp.MustCompile(`\{\w+\}`).ReplaceAllStringFunc(text, func(mark string) string {
@@ -50,6 +51,7 @@ func withLines(t *testing.T, p gotest.Package, text string) string {
 	})
 }
 
+// The tests in testdata/verdicts end in many different ways. Each must get the right verdict.
 func TestRealTests(t *testing.T) {
 	need.Compiler(t)
 	p := buildModule(t, "verdicts")
@@ -127,14 +129,15 @@ func checkBaselines(t *testing.T, p gotest.Package) {
 	require.Equal(t, withLines(t, p, "{racy}"), racy.Found.Outcome.Failure.Key)
 }
 
-// checkOldKeys replays files with the keys that the released version gave to these failures.
+// checkOldKeys replays failure files whose stored keys come from an earlier release. A replay must convert each key to
+// the key that the same failure has now.
 func checkOldKeys(t *testing.T, p gotest.Package) {
 	for _, c := range []struct{ test, stored, want string }{
 		{"TestLogInCleanup", "verdicts_test.go:21", "{balance}"},
 		{"TestErrorThenDeadlock", "deadlock at {send}", "{added}"},
 		{"TestExit", "the test fails", "exit at {exit}"},
 		{"TestHelperWithoutMark", "{inner}", "{inner} called from {outer}"},
-		{"TestHelper", "{balance}", "{balance}"}, // another failure
+		{"TestHelper", "{balance}", "{balance}"}, // the key of a different failure stays as it is
 	} {
 		file := explore.File{Config: map[string]string{"machine model": "2"}}
 		file.Failure.Key = withLines(t, p, c.stored)

@@ -24,12 +24,12 @@ import (
 // With says which servers unmodified tests find on localhost. Its fields have the values of the flags of windtunnel
 // test, and failure files keep them.
 type With struct {
-	Servers []string `json:"servers"`       // "redis", "postgres://ann@localhost:5433/shop", "postgres,docker"
-	Env     []string `json:"env,omitempty"` // NAME=VALUE, or NAME for a variable of this process
-	Setup   string   `json:"setup,omitempty"`
+	Servers []string `json:"servers"`         // "redis", "postgres://ann@localhost:5433/shop", "postgres,docker"
+	Env     []string `json:"env,omitempty"`   // NAME=VALUE, or NAME for a variable of this process
+	Setup   string   `json:"setup,omitempty"` // the command that prepares the servers
 	// Folder is where Setup runs. In a failure file it is relative to the package; empty: the working folder.
 	Folder  string   `json:"folder,omitempty"`
-	Disturb []string `json:"disturb,omitempty"` // keys of faultKinds.
+	Disturb []string `json:"disturb,omitempty"` // the faults to inject, as keys of faultKinds
 }
 
 // faultKinds has the faults that local servers can have, by the names of package sim/cluster.
@@ -43,7 +43,7 @@ func (w With) IsSet() bool { return len(w.Servers) > 0 }
 // dockerServer is the value of --with for the simulated Docker.
 const dockerServer = "docker"
 
-// sqliteScheme begins the value of --with for the file of a service.
+// sqliteScheme begins the value of --with that names the SQLite file of a service.
 const sqliteScheme = "sqlite:"
 
 // values returns the servers one by one. Names may be separated by commas, but a URL may have one itself.
@@ -156,7 +156,8 @@ type unknownServerError string
 
 func (e unknownServerError) Error() string { return e.offering(dockerServer) }
 
-// offering returns the message with the allowed values. own is the value that only the running command accepts.
+// offering returns the message with the allowed values. own is the allowed value that depends on the command, such as
+// "docker" for windtunnel test.
 func (e unknownServerError) offering(own string) string {
 	return string(e) + ": use postgres, mysql, redis, " + own +
 		", or a URL such as postgres://USER@localhost:PORT/DATABASE"

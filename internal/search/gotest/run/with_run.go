@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// Localhost has the servers of a With, ready for runs.
+// Localhost has the simulated servers that tests find on localhost, prepared for runs. With is their description by the
+// flag --with.
 type Localhost struct {
 	With
 	local   *nodes.Local
@@ -73,7 +74,7 @@ func (l *Localhost) serves(port int) bool {
 	return l != nil && slices.ContainsFunc(l.servers, func(s nodes.LocalServer) bool { return s.Port == port })
 }
 
-// Disturbed returns the same servers with other faults.
+// Disturbed returns a copy of l that injects the given kinds of faults into the servers, in place of l.Disturb.
 func (l *Localhost) Disturbed(faults []string) *Localhost {
 	other := *l
 	other.Disturb = faults

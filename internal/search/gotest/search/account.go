@@ -72,8 +72,8 @@ func (r *reach) gaps() (a account.Account) {
 	return a
 }
 
-// accountOf returns the account of all runs of a test: its baseline, its enumeration (see enumerate.go) and its
-// campaign. unseeded has the failures of the baseline and the enumeration.
+// accountOf returns the account of all runs of a test: its baseline, its enumeration (the systematic runs of
+// enumerate.go) and its campaign of random runs. unseeded has the failures of the baseline and the enumeration.
 func (r *roster) accountOf(report *Report, unseeded []explore.Found) account.Account {
 	test, passed := r.tests[report.Scenario], r.passed[report.Scenario]
 	a := report.account.Plus(r.examined[report.Scenario].Aside())
@@ -133,7 +133,8 @@ func (r *roster) noVerdict(test Searchable) {
 	}
 }
 
-// nameDoubts calls noVerdict if some runs of a test, or of a group of neighbors, are in doubt.
+// nameDoubts calls noVerdict if some runs of a test may be failures, and none is certain. The test may stand for a
+// group of tests that run in one process.
 func (r *roster) nameDoubts(test run.Test, a account.Account) {
 	if s := (Searchable{Package: test.Package.Path, Test: test.Name, Reason: a.Doubts(), Account: a}); s.inDoubt() {
 		r.noVerdict(s)
@@ -157,8 +158,8 @@ func (r Result) conclusion(noun string) string {
 	return a.Conclusion(false) + cmp.Or(r.Coverage().caveat(noun), r.subtestCoverage().caveat("subtest"))
 }
 
-// printAccount prints the runs that were set aside, and the gaps. They limit the verdict of each test that has passed,
-// also if another test has failed.
+// printAccount prints the runs that were set aside, and the gaps (the "not checked" lines). They limit the verdict of
+// each test that has passed, also if another test has failed.
 func (e *env) printAccount(r Result, a account.Account) {
 	lines := a.Lines()
 	if tests := r.testsWithAside(e.traits.Name); len(a.Aside) > 0 && tests != "" {
@@ -169,8 +170,8 @@ func (e *env) printAccount(r Result, a account.Account) {
 	}
 }
 
-// testsWithAside names the tests that have the most runs set aside. It leaves out those that have their own lines,
-// because they skip themselves or are not searched.
+// testsWithAside names the tests that have the most runs set aside. It leaves out tests that skip themselves or are not
+// searched, because the output lists them separately.
 func (r Result) testsWithAside(nameOf func(Searchable) string) string {
 	const maxNamed = 3
 	aside := func(t Searchable) int { return t.Account.Started - t.Account.Passed - t.Account.Failed }
@@ -213,8 +214,9 @@ func (e *Engine) printVerdict() error {
 		e.env.printf("cannot tell: %s may be a bug; fix it, or accept its file\n", f.Key)
 		return fmt.Errorf("the search has no verdict: %s: %s", f.Key, f.Note)
 	}
-	// A search without any passing run is usually an error. It is not for a shard, because the merge judges all shards
-	// together, nor if all tests skip themselves, nor if an accepted failure has only been replayed.
+	// A search without any passing run is usually an error. The exceptions are a shard, because the merge judges all
+	// shards together, a search whose tests all skip themselves, and a search that has only replayed an accepted
+	// failure.
 	mayBeVacuous := e.env.Shard.Count() > 1 || e.roster.onlySkips() || accepted
 	if objection := a.Objection(accepted); objection != "" && (!a.IsVacuous() || !mayBeVacuous) {
 		return fmt.Errorf("the search has no verdict: %s", objection)

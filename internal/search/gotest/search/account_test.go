@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// fakeHarness ends each run as its function says.
+// fakeHarness starts no process, and returns the result of end for each run.
 type fakeHarness struct {
 	run.GoTest
 	end func() (run.Result, error)
@@ -31,7 +31,8 @@ func (f fakeHarness) Start(context.Context, run.Test, overlay.Run, run.Options) 
 	return f.end()
 }
 
-// fakeRun returns the result of a process that has ended as end says.
+// fakeRun returns the result of a process that has ended as end says. With any other word, such as "signal", the
+// process has neither passed nor left a record.
 func fakeRun(end string) (r run.Result, _ error) {
 	switch end {
 	case "pass":
@@ -111,6 +112,7 @@ func TestVerdictOfRequestGroupsFollowsFromHowTheirRunsEnded(t *testing.T) {
 	}
 }
 
+// A run whose write to the user's files was refused counts neither as a pass nor as a possible failure.
 func TestARefusedRunLeavesTheVerdictToOtherTests(t *testing.T) {
 	a := account.Account{Started: 1}
 	countEnd(&a, explore.Outcome{Unknown: []string{"refused"}}, run.Result{Refused: &run.RefusedError{}}, false)
@@ -118,6 +120,8 @@ func TestARefusedRunLeavesTheVerdictToOtherTests(t *testing.T) {
 }
 
 func TestFailureIsBlamedOnOtherTestsOnlyIfItRecursBesideThem(t *testing.T) {
+	// outcome returns why a test's failure is set aside. ends are the results of its successive runs, and hasCompany
+	// says whether another test ran at the same time.
 	outcome := func(hasCompany bool, ends ...string) account.Reason {
 		test := func(ends ...string) *candidate {
 			return &candidate{test: run.Test{Name: "TestX", Harness: fakeHarness{end: func() (run.Result, error) {
@@ -141,6 +145,7 @@ func TestFailureIsBlamedOnOtherTestsOnlyIfItRecursBesideThem(t *testing.T) {
 	require.Equal(t, account.NotRepeated, outcome(false, "crash", "pass", "pass", "pass", "pass", "crash"))
 }
 
+// If a later run is refused something that the baseline was not, the account lists that as not reached.
 func TestARefusalAfterTheBaselineIsNamed(t *testing.T) {
 	test := run.Test{Name: "TestX", Harness: fakeHarness{end: func() (r run.Result, _ error) {
 		r.Passed, r.Notes = true, []string{"refused a signal", "refused write /etc/shop"}
@@ -167,7 +172,7 @@ type unbuiltTests struct{ GoTests }
 
 func (unbuiltTests) Open(context.Context, *Build, explore.File) error { return nil }
 
-func TestAFileIsOpenedWithItsFlags(t *testing.T) {
+func TestAFailureFileIsOpenedWithItsStoredFlags(t *testing.T) {
 	for given, want := range map[string]string{"": "stored", "given": "given"} {
 		e := New(t.Context(), Config{Suite: unbuiltTests{}, Tags: given})
 		require.NoError(t, e.Open(explore.File{Config: settings.Config{Tags: "stored", Short: true}.AddTo(nil)}))

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// The search for a flaky test runs it in groups with the tests that can disturb it; see Config.Beside.
+// The search for a flaky test runs it in groups with the tests that can disturb it; see Config.Beside. Here a group is
+// several tests that run in one process, and the other tests of a group are the flaky test's neighbors.
 
 // groupsAround returns groups that each end with one test. before and after have the other tests of its package in
 // source order. Another test joins a group if it may be running at the same time: an earlier test that has goroutines
@@ -38,8 +39,8 @@ func groupsAround(test member, before, after []member) (groups [][]string) {
 	return groups
 }
 
-// searchBeside searches the groups around each of some tests. The groups get all of Config.For, not counting the
-// baselines of the other members. On a busy machine, those baselines would leave time for only a few runs.
+// searchBeside searches the groups around each of the given tests. The groups get all of Config.For. The time for the
+// baselines of the neighbors is not deducted, because on a busy machine it would leave time for only a few runs.
 func (s *scheduler) searchBeside(tests []*candidate) (n neighborhood) {
 	began := time.Now()
 	var groups []*candidate

@@ -13,8 +13,8 @@ import (
 )
 
 // reportBroken accounts for the tests that have failed in every run. Their control run is plain go test, which needs
-// another build of all dependencies, so it comes after the search. A test needs no control if failsPlainly reports that
-// the plain run has had its failure. That failure is then a finding, and the test is returned.
+// another build of all dependencies, so it comes after the search. A test needs no control run if failsPlainly reports
+// that the search's plain run has had the same failure. That failure is then a finding, and the test is returned.
 func (r *roster) reportBroken(failsPlainly func(run.Test, *explore.Failure) bool) (failed []*candidate) {
 	for _, c := range r.broken {
 		test, b := c.baseline.Configure(c.test), *c.baseline
@@ -38,7 +38,7 @@ func (r *roster) reportBroken(failsPlainly func(run.Test, *explore.Failure) bool
 // judgeBroken runs plain go test for a test that fails in every simulated run, and adds the result to its baseline. If
 // plain go test also fails, and --flaky has named this test, Baseline.Found is set to the failure.
 func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
-	if g := r.env.traits.Generator; g != nil {
+	if g := r.env.traits.Generator; g != nil { // the test was generated, not written by the user
 		b.Problem = "it cannot be constructed: " + strings.TrimSpace(b.Problem) + "; " + g.Advice(test)
 		return b
 	}
@@ -60,7 +60,8 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 	return b
 }
 
-// maxPlain bounds the time for plain go test: after this many tests have not passed there, no further test is tried.
+// maxPlain bounds the time spent on plain go test: after this many tests have not passed there, no further test is
+// tried.
 const maxPlain = 10
 
 func (r *roster) canTryPlainly(test run.Test, b run.Baseline) bool {
@@ -94,7 +95,7 @@ func (r *roster) tryPlainly(
 	case plain.Failed == 0:
 		return b, likelyCause(test, b), plain
 	}
-	// The control run has had these private folders, too.
+	// The control run has used the same kinds of private folders, so they may be the cause of both failures.
 	if private := test.Tree().DescribePrivate(test.Package, test.Name); private != "" {
 		return b, ", perhaps because it writes files, and so runs " + private + "; if go test passes, " +
 			sourcetree.InPlaceAdvice, plain

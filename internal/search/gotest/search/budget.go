@@ -3,11 +3,11 @@ package search
 import "time"
 
 // This file divides Config.For between planning the tests, searching them and reporting their failures. It applies to a
-// Suite that sets Build.Began, such as that of windtunnel races.
+// Suite that sets Build.Began, as the suite of windtunnel races does.
 
-// chargePlan returns how much of the time is used up when the search begins. The suite's planning of its tests cannot
-// be cut short, because all shards need the same plan. So it is charged at most half of the time, and the search keeps
-// the rest.
+// chargePlan returns how much of Config.For counts as used up when the search begins. The suite's planning of its tests
+// cannot be cut short, because all shards need the same plan. So the planning counts for at most half of the time, and
+// the search keeps the rest.
 func (s *scheduler) chargePlan() time.Duration {
 	if s.build.Began.IsZero() {
 		return 0
@@ -27,7 +27,7 @@ func reserveForReports(total, shrink time.Duration) time.Duration { return min(s
 func (r *reducer) timeForReports() time.Duration {
 	total := r.env.For * 2 / 3
 	switch {
-	case r.env.Wanted != nil: // Explaining the wanted failure is the purpose of this search, so allow more time.
+	case r.env.Wanted != nil: // This search looks for one given failure, so explaining it gets more time.
 		return max(total, 2*r.env.Shrink)
 	case !r.build.Began.IsZero():
 		return max(min(total, r.env.For-time.Since(r.build.Began)), reserveForReports(r.env.For, r.env.Shrink))

@@ -9,7 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestThePlanAndTheReportsOfAServiceAreWithinItsTime(t *testing.T) {
+// In the search of a web service, Config.For also covers the planning of the tests (from build.Began on) and the
+// shrinking of failures for their reports. Planning is charged for at most half of it, and reports keep at least a
+// fifth.
+func TestPlanningAndReportingCountAgainstTheTimeLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		e := New(t.Context(), Config{For: 80 * time.Second, Shrink: 20 * time.Second, Out: &out})

@@ -35,7 +35,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Build has what runs need: the test binaries, the programs of nodes, and the servers. A Suite fills it.
+// Build has what runs need: the test binaries, the programs of nodes, and the servers. A Suite, the source of a
+// search's tests, fills it.
 type Build struct {
 	Folder   string // temporary, for the binaries
 	Overlay  overlay.Overlay
@@ -110,7 +111,8 @@ func (b *Build) findPackages(patterns []string) (err error) {
 	return err
 }
 
-// Instrument adds counters to the watched lines, or for Cover to the modules of the packages. It sets Programs.
+// Instrument adds coverage counters to the lines that Config.Watch returns, or with Config.Cover to the modules of the
+// packages. It also sets Programs.
 func (b *Build) Instrument() (err error) {
 	if b.env.Watch != nil {
 		lines := b.env.Watch(b.Packages[0])
@@ -144,7 +146,7 @@ func (b *Build) build(patterns []string) error {
 	return b.Compile(patterns)
 }
 
-// Compile sets Packages to those that match patterns, and compiles their tests with Overlay.
+// Compile sets Packages to the packages that match patterns, and compiles their tests with Overlay.
 func (b *Build) Compile(patterns []string) error {
 	if err := b.findPackages(patterns); err != nil || len(b.Packages) == 0 {
 		return err
@@ -297,7 +299,8 @@ func (b *Build) explainer() explain.Explainer {
 	return x
 }
 
-// countAssertions returns how often each assertion of a search has held, with those in the source that never ran.
+// countAssertions returns how often each assertion has held during a search. It includes the assertions in the source
+// that never ran.
 func (b *Build) countAssertions(tally *assertions.Tally) ([]assertions.Count, error) {
 	declared, err := b.binaries.Declared(b.testBinaries()...)
 	counts := tally.Counts(declared)
@@ -330,7 +333,7 @@ func (b *Build) isRemoved(scenario string) bool {
 	return err == nil && len(names) == 0
 }
 
-// lacksTests reports whether an import path is in the same module as the package beside, and has no test files there.
+// lacksTests reports whether an import path belongs to the module of the given package, and has no test files.
 func lacksTests(beside gotest.Package, path string) bool {
 	below, inModule := strings.CutPrefix(path+"/", beside.ModulePath+"/")
 	if !inModule || beside.Module == "" {
@@ -394,7 +397,7 @@ func (e untrustedSetup) Error() string {
 		"  windtunnel test --replay " + textfmt.ShellQuote(e.file) + e.flags
 }
 
-// ErrorIn adds the path of a failure file to an error of Recorded.
+// ErrorIn adds the path of a failure file to an error of Engine.Recorded.
 func ErrorIn(path string, err error) error {
 	if untrusted, ok := errors.AsType[untrustedSetup](err); ok {
 		return untrustedSetup{path, untrusted.flags}

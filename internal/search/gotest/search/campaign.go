@@ -28,11 +28,12 @@ type Campaign struct {
 	For        time.Duration // only for Explore
 	Parallel   int           // If it is 0, there is one run per core.
 	LongDelays bool          // goroutines may be delayed for longer than overlay.MaxStall
-	Busy       bool          // see planner.Options
+	Busy       bool          // goroutines are also delayed as on a busy machine; see planner.Options
 	Exhaustive bool          // Even a test with only one schedule gets all its runs, which vary its random numbers.
 	UntilQuiet int           // a test's search ends after this many runs without anything new; 0: no limit
-	OwnStarts  int           // how many of a test's first seeds run package initialization anew; MaxInt: all
-	Knowledge  *Knowledge    // the corpus, and what is learned; may be nil
+	// How many of a test's first seeds run package initialization themselves, and not in a run server; MaxInt: all.
+	OwnStarts int
+	Knowledge *Knowledge // the corpus, and what is learned; may be nil
 	// Each is called with every run when it ends, by one goroutine at a time.
 	Each func(run.Planned)
 	// NewFailure is called with the first run that has each failure of a test, never concurrently with Each.
@@ -55,19 +56,19 @@ type Searched struct {
 	Took   time.Duration // A run without delays takes this long.
 	Alone  bool          // no other goroutine runs beside the test
 	Before Progress      // the progress of earlier invocations of the command
-	orders Orders
-	notes  []string // see run.Baseline
-	part   bool     // the test is a subtest of a suite
-	failed bool     // the baseline or the replay of a file has failed
+	orders Orders        // how far the enumeration of the test's orders has come
+	notes  []string      // what the test tried to reach outside of the simulation
+	part   bool          // the test is a subtest of a suite
+	failed bool          // the baseline or the replay of a file has failed
 
-	suspected bool // see candidate
+	suspected bool // the test has failed in the plain run
 }
 
 // Report is what a search has found out about a test.
 type Report struct {
 	explore.Report
 	Progress Progress        // includes earlier invocations of the command
-	Unjudged error           // the first error from run.Result.Unjudged
+	Unjudged error           // the first reason why a run could not be judged; see run.Result.Unjudged
 	earlier  int             // the runs of earlier invocations
 	account  account.Account // lacks the failing runs until countFailures adds them
 }
@@ -75,10 +76,10 @@ type Report struct {
 // Knowledge is what a search learns. Its methods may be called while the search runs.
 type Knowledge struct {
 	Stored planner.Corpus // The search starts from this corpus.
-	Held   planner.Places // The search starts with what these places say about earlier holds.
+	Held   planner.Places // where earlier searches have made goroutines stand still while a fault began
 
-	mu     sync.Mutex // also guards the running campaign; see the type sharing
-	guides map[string]*planner.Planner
+	mu     sync.Mutex                  // also guards the running campaign; see the type sharing
+	guides map[string]*planner.Planner // the planner of each test, by its scenario name
 }
 
 // Corpus returns the corpus for the next search. It has the stored entries of tests that were not searched, too.
@@ -94,7 +95,7 @@ func (k *Knowledge) Corpus() planner.Corpus {
 	return corpus
 }
 
-// Novelty returns when the runs of all tests had something new.
+// Novelty returns at which runs the search has seen something new, such as a call site, summed over all tests.
 func (k *Knowledge) Novelty() (sum planner.Novelty) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -158,25 +159,26 @@ func (s *sharing) finish(ctx context.Context) []Report {
 	return reports
 }
 
-// sharing is a running Campaign. It chooses the test that gets the next run, and asks that test's planner for a plan.
+// sharing is a running Campaign, whose tests share its time. It chooses the test that gets the next run, and asks that
+// test's planner for a plan, which says where the run has delays and faults.
 type sharing struct {
 	Campaign
 	until    time.Time
 	share    time.Duration // Each test gets this much time.
-	focus    focus
-	minSlice time.Duration // see minSliceOf
+	focus    focus         // selects the tests that get runs
+	minSlice time.Duration // the shortest time slice of a test; see minSliceOf
 	// othersWait says that tests or subtests that have not been added yet may still get runs.
 	othersWait bool
 	calls      sync.Mutex // serializes Each and NewFailure
 
 	mu    *sync.Mutex
-	ended *sync.Cond // signalled when a run has ended
-	turns turns
-	done  bool // Campaign.Until has returned true.
-	tests []contender
-	seen  []seen
+	ended *sync.Cond  // signalled when a run has ended
+	turns turns       // lets the packages take turns
+	done  bool        // Campaign.Until has returned true.
+	tests []contender // what decides each test's share of the runs
+	seen  []seen      // the results, by the same index as tests
 
-	refunded   time.Duration // the total time by which refund has extended the search
+	refunded   time.Duration // the total time by which the search was extended for runs that exceeded their slices
 	refundedAt time.Time     // the time of the latest refund
 	longest    time.Duration // the longest run, with its repetitions
 	longestOf  string        // the scenario of that run
@@ -191,8 +193,8 @@ type seen struct {
 	report   explore.Report  // without Found
 	earlier  int             // see Report
 	account  account.Account // see Report
-	reach    reach
-	refused  []string // what the isolation has refused so far, in the baseline or later
+	reach    reach           // what the runs report as checked or not checked
+	refused  []string        // what the isolation has refused so far, in the baseline or later
 	failures []*failure
 	closed   bool  // No more runs begin, for example because a run has blocked or diverged.
 	unjudged error // see Report
@@ -208,6 +210,7 @@ type failure struct {
 	first      explore.Found // recorded only for Campaign.NewFailure
 }
 
+// explains reports whether other counts as another occurrence of f.
 func (f *failure) explains(other *failure) bool {
 	return f.identity == other.identity && other.operations.Include(f.operations)
 }
@@ -427,7 +430,7 @@ func (s *sharing) saw(
 	case 1:
 		t.Once++
 	case 2:
-		t.Once--
+		t.Once-- // Once counts the orders that only one run has had
 	}
 	return seen.add(ran, diverged)
 }

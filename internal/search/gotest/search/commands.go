@@ -44,7 +44,8 @@ func (t Config) Selection(packages []string) string {
 	return t.With.Secrets(t.Args).Mask(t.Suite.Arguments("", " "+flags))
 }
 
-// withFlags adds the flags that decide what a test does, but not the server flags, which failure files have.
+// withFlags adds the flags that decide what a test does. It omits the flags for servers (--with), because failure files
+// store them.
 func (t Config) withFlags(command string) string {
 	add := func(set bool, flag string) {
 		if set {

@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// Coverage counts the tests by how much they were searched. The runs of earlier searches count for a test only if it
-// has had a run in this search, too.
+// Coverage counts the tests by how much they were searched. A run counts unless the test has skipped it or it could not
+// be judged. The runs of earlier searches count for a test only if it has had a run in this search, too.
 type Coverage struct {
 	Searched int `json:"searched"`
-	Hardly   int `json:"hardly"` // under-explored tests, with fewer than enoughRuns runs that count
-	Not      int `json:"not"`
+	Hardly   int `json:"hardly"`            // under-explored tests, with fewer than enoughRuns runs that count
+	Not      int `json:"not"`               // tests that were not searched at all
 	Skipped  int `json:"skipped,omitempty"` // how many of the tests in Not skip themselves
 	NoTime   int `json:"no_time,omitempty"` // how many of the tests in Not have had no time
-	Unsent   int `json:"unsent,omitempty"`  // how many of the tests in Not come from Traits.Unsent
+	Unsent   int `json:"unsent,omitempty"`  // how many of the tests in Not are request groups never sent
 	// Uncounted says how many of the tests in Hardly have had enoughRuns runs, but too few runs that count.
 	Uncounted int `json:"uncounted,omitempty"`
 }

@@ -18,7 +18,7 @@ func TestCoverageCountsUnderExploredTests(t *testing.T) {
 		{Package: "example.com/broken", Reason: "its tests do not build"},
 	}}
 	c := r.Coverage()
-	require.Equal(t, Coverage{Searched: 4, Hardly: 1, Not: 3}, c)
+	require.Equal(t, Coverage{Searched: 4, Hardly: 1, Not: 3}, c) // Hardly: under-explored
 	require.Equal(t, 50, c.Percent())
 	require.Equal(t,
 		"searched 4 of 8 tests; 1 under-explored, in fewer than 20 runs; 3 not at all (0 skipped, 3 could not run)",
@@ -34,7 +34,7 @@ func TestASearchOfSelectedTestsNamesTheFlagsThatItLacks(t *testing.T) {
 	require.Regexp(t, `^not tried: --types`, Config{Race: true, Guidance: Guidance{LongDelays: true}}.untried())
 }
 
-func TestCoverageSaysWhyGroupsDoNotCount(t *testing.T) {
+func TestCoverageSaysWhyGroupsWereNotSearched(t *testing.T) {
 	r := Result{Tests: []Searchable{
 		{Runs: 50, Orders: Orders{NeverMet: true}}, {Reason: noTime}, {Reason: "too many", Unsent: 3},
 	}}

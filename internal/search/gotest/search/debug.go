@@ -27,7 +27,8 @@ func (e *Engine) debug(test run.Test, choices explore.Choices, finding explain.F
 	if err != nil {
 		return err
 	}
-	// The test's own process prints PASS if the failure is a leak, a broken assertion, or a failure of a node.
+	// Name the failure, because the test's own process prints PASS if the failure is a leak, a broken assertion, or a
+	// failure of a node.
 	e.env.printf("the debugger has ended; the recorded run fails: %s\n", finding.Key)
 	return nil
 }

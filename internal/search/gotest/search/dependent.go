@@ -26,9 +26,10 @@ func (r *roster) earlierTests(test run.Test, b run.Baseline) []string {
 	}
 }
 
-// admitDependent adds to the campaign the tests that have always failed alone, but that pass after earlier tests.
+// admitDependent adds to the campaign the tests that have always failed alone (roster.broken), but that pass after
+// earlier tests.
 func (s *scheduler) admitDependent(tests []*candidate) {
-	for _, c := range tests { // In the order of the source, because an earlier test may itself be dependent.
+	for _, c := range tests { // Go in source order, because an earlier test may itself be dependent.
 		at := slices.Index(s.roster.broken, c)
 		if at < 0 || s.env.ctx.Err() != nil {
 			continue
@@ -58,7 +59,8 @@ func (s *scheduler) admitDependent(tests []*candidate) {
 // maxNarrowingRuns bounds the runs that find out which of the earlier tests a test needs.
 const maxNarrowingRuns = 30
 
-// afterEarlier returns a small group of earlier tests in which a test passes, with its baseline, or nil.
+// afterEarlier returns a small group that consists of earlier tests and the test of c, and in which that test passes.
+// The group comes with its baseline. The result is nil if there is no such group.
 func (s *scheduler) afterEarlier(c *candidate, tests []*candidate) *candidate {
 	earlier, group := s.roster.earlierTests(c.test, *c.baseline), c.test
 	group.Timeout = minLastLimit

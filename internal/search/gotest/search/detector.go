@@ -20,7 +20,7 @@ import (
 type detector struct {
 	env         *env
 	build       *Build
-	hasPlainRun bool
+	hasPlainRun bool               // The search includes a plain run.
 	isAvailable bool               // The plain run has the race detector.
 	engines     map[string]*Engine // by package
 }
@@ -90,7 +90,7 @@ func (d *detector) reproduce(p gotest.Package, failures []plainrun.Failure) []ex
 	return found
 }
 
-// patternOf returns the part of a pattern of -run that selects some top-level tests.
+// patternOf narrows a pattern of -run to the given top-level tests.
 func patternOf(pattern string, tests []string) (part string) {
 	for i, name := range gotest.Select(pattern, tests) {
 		if i > 0 {

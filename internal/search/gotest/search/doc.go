@@ -18,8 +18,9 @@
 //   - A test that always fails alone, and passes after earlier tests, is searched after those tests.
 //   - A test that always fails, and passes 20 to 100 runs of plain go test, needs something that is not simulated. It
 //     is not searched. If plain go test fails in another way, or cannot be tried, the verdict is "cannot tell".
-//   - A test that still computes at its last limit looks like a slow test. With --for it is not searched, and otherwise
-//     the verdict is "cannot tell". That is always the verdict if the test has failed a check by then, or only waits.
+//   - A test that still computes when its longest time limit ends looks like a slow test. With --for it is not
+//     searched, and otherwise the verdict is "cannot tell". That is always the verdict if the test has failed a check
+//     by then, or only waits.
 //   - A test without another goroutine or a deadline has one schedule. It gets up to 30 runs, which vary the order of
 //     maps, random numbers and the time of day.
 //

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/opslib"
 )
 
-// addDrafts adds the tests that `windtunnel ops --write` has written into some packages to the overlay. It sets
-// Selected.
+// addDrafts adds drafts to the overlay. These are the generated tests that `windtunnel ops --write` has written into
+// the packages that match the patterns. It also sets b.Selected to these packages.
 func (b *Build) addDrafts(patterns []string) error {
 	type listed struct {
 		ImportPath, Dir string

@@ -44,14 +44,14 @@ type Config struct {
 	Outside          bool   // connections to other machines are allowed
 	Leaks            bool   // goroutines that every run leaves behind are failures
 	WholeSuites      bool   // subtests get no runs of their own
-	Beside           bool   // the tests run in groups with the other tests of their packages that can disturb them
+	Beside           bool   // tests run in groups, with the tests of their package that can disturb them
 	Debug            bool   // The tests are built for a debugger.
 	DebugNode        string // the node that runs in the debugger instead of the test
 
 	// Plain, if it is set, adds one plain run of each package of GoTests.
 	Plain *plainrun.Options
 
-	With  run.With // With has the servers on localhost.
+	With  run.With // the simulated servers on localhost
 	Suite Suite    // GoTests by default
 	// Tree limits the writes of tests. All runs of a command must share it. If it is nil, the engine has its own.
 	Tree *sourcetree.Tree
@@ -70,7 +70,7 @@ type Config struct {
 	Similar     int           // If it is set, Replay tries only this many similar schedules.
 	Guidance
 
-	Exhaustive bool // see Campaign
+	Exhaustive bool // even a test with only one schedule gets all its runs; see Campaign
 	// Wanted is set if a test is known to fail under go test. It selects the failures that end the search of their
 	// test. Other failures are reported, too. Wanted, Postpones and MayBeTimeout are called concurrently, and with
 	// failures that may not be shrunk yet.
@@ -79,8 +79,10 @@ type Config struct {
 	Postpones func(explain.Finding) bool
 	// MayBeTimeout, if it is set, selects the failures that get a control run without long delays.
 	MayBeTimeout func(explain.Finding) bool
-	// See run.Test for these two.
-	Accepts         func(*explore.Failure) bool
+	// Accepts, if it is set, selects the failures whose runs are set aside as accepted.
+	Accepts func(*explore.Failure) bool
+	// OutlastsOldWait, if it is set, reports whether the delay of a failing run has outlasted a timeout that the test
+	// already had before a fix; see run.Test.
 	OutlastsOldWait func(run.Result) bool
 
 	Shard    shards.Shard     // decides which tests are searched; Base is already specific to the shard
@@ -99,7 +101,7 @@ type Config struct {
 type env struct {
 	Config
 	ctx      context.Context
-	traits   Traits
+	traits   Traits // what the engine knows about the kind of its tests
 	problems []error
 	group    string // the group of tests that is searched instead of single tests; see asGroup
 }
@@ -135,15 +137,15 @@ func (e *env) remove(paths ...string) {
 // Engine is one search, or one replay. It calls its parts in their order, and no part refers back to the Engine.
 type Engine struct {
 	env       *env
-	build     *Build
-	roster    *roster
-	learning  *learning
-	recorder  *recorder
-	replayer  *replayer
-	scheduler *scheduler
-	reducer   *reducer
-	splitter  *splitter
-	plain     *plainStep
+	build     *Build     // the test binaries, programs and servers
+	roster    *roster    // how much each test was searched, or why it was not
+	learning  *learning  // what the runs have shown besides failures
+	recorder  *recorder  // keeps the findings in the folder of the search
+	replayer  *replayer  // replays the failure files of earlier searches
+	scheduler *scheduler // divides the time among the tests
+	reducer   *reducer   // shrinks failures and writes their files
+	splitter  *splitter  // adds subtests to the search as separate tests
+	plain     *plainStep // makes the plain runs
 	result    Result
 	concluded bool // The search has come to its end, so result has all findings.
 }
@@ -206,6 +208,7 @@ func (e *Engine) Search() (Result, error) {
 		return r, err
 	}
 	// Unsimulated lists what only plain go test checks. Nearly every package has such entries, so only -v prints them.
+	// Other has the runs, and the notes on what was not checked, that belong to no single test.
 	printed := r.Account()
 	r.Other = r.Other.Plus(r.Unsimulated)
 	e.result.Other = r.Other
@@ -239,7 +242,7 @@ func (e *Engine) Find() (Result, error) { return e.finish(e.searchAll()) }
 func (e *Engine) SearchWith(config Config) (Result, error) {
 	config.Race, config.With = e.env.Race, e.env.With
 	next := newEngine(e.env.ctx, config, *e.build)
-	if config.Pattern == e.env.Pattern { // The earlier search has already made the runs of Campaign.OwnStarts.
+	if config.Pattern == e.env.Pattern { // The earlier search has made the runs that initialize their package anew.
 		next.scheduler.ownStarts = 0
 	}
 	return next.finish(next.searchBuilt(next.build.Packages))
@@ -370,7 +373,8 @@ func (e *Engine) conclude() error {
 	e.result.Findings = e.reducer.reportAll(reports)
 	e.result.Unwritten = e.replayer.unwritten
 	e.result.Other = e.replayer.aside.Plus(ofGroups)
-	if len(e.result.Findings) > 0 { // With findings, the failing runs near a replay count as failed.
+	// With findings, runs that failed on schedules similar to a replayed file count as failed.
+	if len(e.result.Findings) > 0 {
 		e.result.Other = e.result.Other.Confirm(account.NearReplay)
 	}
 	e.plain.finish(&e.result)
@@ -416,8 +420,8 @@ type Round struct {
 	For    time.Duration
 	Folder string // for the failure files; may have a corpus
 
-	Until   func(planner.Plan, run.Result) bool // see Campaign
-	Planner func(seed uint64) planner.Plan      // see Campaign
+	Until   func(planner.Plan, run.Result) bool // ends the search by returning true; see Campaign
+	Planner func(seed uint64) planner.Plan      // if it is set, it makes the plans of all runs
 }
 
 // SearchAgain is like Search for the test of the file that Open has built, with the flags that the file keeps or

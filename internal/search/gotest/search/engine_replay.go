@@ -16,8 +16,8 @@ import (
 // maxSimilarTests is the number of similar schedules that a replay tries if the recorded one passes.
 const maxSimilarTests = 100
 
-// Replay runs the failure of a Go test again, and prints it. With Config.Debug, the test then runs in the debugger,
-// whose flags are dlvFlags. An error means that it could not run.
+// Replay runs the failure file of a Go test again, and prints the failure. With Config.Debug, the test then runs in the
+// debugger, whose flags are dlvFlags. An error means that the test could not run, or that the replay has no verdict.
 func (e *Engine) Replay(kept findings.Kept, dlvFlags []string) (result Result, _ error) {
 	test, err := e.testOf(kept.File)
 	if err != nil {
@@ -62,7 +62,7 @@ func (e *Engine) Replay(kept findings.Kept, dlvFlags []string) (result Result, _
 	return result, err
 }
 
-// Recorded builds the test of a failure file, and returns the test and the file as run.Test.ForReplay does.
+// Recorded builds the test of a failure file. It returns the test and the file, both prepared by run.Test.ForReplay.
 func (e *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
 	test, err := e.testOf(file)
 	if err == nil {
@@ -72,7 +72,7 @@ func (e *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
 	return test, file, err
 }
 
-// testOf builds the test whose failure a file has.
+// testOf builds the test that a failure file belongs to.
 func (e *Engine) testOf(file explore.File) (run.Test, error) {
 	if settings.Read(file.Config).Loop != "" {
 		return run.Test{}, errNoSchedule

@@ -54,7 +54,8 @@ func (s *scheduler) meanRun(c *candidate) time.Duration {
 	return 0
 }
 
-// needOf returns the time for the baseline of a test, and for the runs after which it counts as searched.
+// needOf returns the time for the baseline of a test, and for the runs after which it counts as searched. alone says
+// that no other goroutine runs beside the test, so that it needs fewer runs.
 func needOf(oneRun time.Duration, alone bool) time.Duration {
 	const baselineRuns = 2
 	if alone {
@@ -72,8 +73,9 @@ func enoughTime(needs []time.Duration, unknown, cores int, given time.Duration) 
 		sum, longest = sum+need, max(longest, need)
 	}
 	sum += sum / time.Duration(max(len(needs), 1)) * time.Duration(unknown)
-	// About half of a search goes to subtests, to groups, and to tests that have had enough runs. A slow test gets only
-	// an equal share, unless it needs less than a quarter of what is left; see searchEnough.
+	// About half of a search goes to subtests, to groups of tests that share a process, and to tests that have had
+	// enough runs. A slow test gets only an equal share, unless it needs less than a quarter of what is left; see
+	// searchEnough.
 	shares := time.Duration(min(2*(len(needs)+unknown), 6))
 	enough := max(max(2*sum, shares*longest)/time.Duration(cores), given*3/2)
 	unit := 10 * time.Second

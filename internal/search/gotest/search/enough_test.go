@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// enoughTime suggests a longer time for a search. Its arguments are the time that each known test needs, the number of
+// tests that have not run, the number of cores, and the time that was not enough.
 func TestEnoughTimeCoversEachTest(t *testing.T) {
 	const s = time.Second
 	ten := slices.Repeat([]time.Duration{4 * s}, 10)

@@ -12,11 +12,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Enumeration is what a Suite gets for its systematic search, which tries the orders of database statements one by one
+// Enumeration configures the systematic search of a Suite, which tries the orders of database statements one by one
 // before the random runs.
 type Enumeration struct {
-	Base       uint64
-	Seeds      int
+	Base       uint64    // the base seed
+	Seeds      int       // the maximum number of runs of a test
 	Until      time.Time // no new work begins after this time
 	Parallel   int       // the number of calls that InParallel makes at once
 	InParallel func(count int, do func(i int))
@@ -29,10 +29,10 @@ type Enumerated struct {
 	Orders Orders
 	Found  []explore.Found // one for each run that has failed since the last report
 	Passed int             // the number of random runs that have passed since then
-	Seen   run.Baseline    // has only a duration, assertions, notes, warnings and a remedy
+	Seen   run.Baseline    // what the runs have shown; only duration, assertions, notes, warnings and remedy are set
 }
 
-// Orders says how far an Enumeration has come.
+// Orders says how many orders of database statements an Enumeration has tried for a test, and whether these are all.
 type Orders struct {
 	Count int    `json:"count"`
 	All   bool   `json:"all"`
@@ -61,7 +61,7 @@ func (o Orders) neverSuffice() bool { return o.NeverMet || o.Unjudged != "" }
 // enumeration is incomplete.
 func (s *scheduler) enumerate(tests []run.Test) []run.Test {
 	began := time.Now()
-	var mu sync.Mutex // guards the roster and the watch
+	var mu sync.Mutex // guards s.roster and s.watch
 	s.env.Suite.Enumerate(s.env.ctx, tests, Enumeration{
 		Base: s.env.Base, Seeds: s.env.Seeds, Until: began.Add(s.left() * 9 / 10),
 		Parallel:   cmp.Or(s.env.Parallel, runtime.GOMAXPROCS(0)),

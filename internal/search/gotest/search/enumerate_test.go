@@ -6,6 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// An order is one interleaving of database statements. A test counts as searched after few runs only if all its orders
+// were tried and judged. Coverage.Hardly counts the under-explored tests, and Uncounted those among them that have had
+// enough runs, but too few that count.
 func TestOnlyACompleteEnumerationOfOrdersReplacesRandomRuns(t *testing.T) {
 	for orders, want := range map[Orders]struct {
 		runs     int

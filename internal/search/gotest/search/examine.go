@@ -16,14 +16,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// candidate is a test that waits for its baseline.
+// candidate is a test that is to be examined, that is, to get its baseline.
 type candidate struct {
 	test         run.Test
 	baseline     *run.Baseline // nil until the first run
 	admitted     bool          // the test's baseline is final, and has been accounted for
-	part         bool          // the test is a subtest of a suite
+	part         bool          // the test is a subtest that is searched apart from its parent test
 	suspected    bool          // the test has failed in the plain run
-	before       Progress      // the progress of earlier searches
+	before       Progress      // how far earlier searches have got with the test
 	tookBefore   time.Duration // the length of a run without delays in earlier searches
 	limit        time.Duration // the time limit of the latest run
 	maxLimit     time.Duration // the upper bound of limit; 0: only the time of the search bounds limit
@@ -36,6 +36,7 @@ func (c *candidate) slow() bool {
 	return c.baseline != nil && c.baseline.Obstacle == run.TooSlow && (c.maxLimit == 0 || 2*c.limit <= c.maxLimit)
 }
 
+// waits reports whether the test still needs a run for its baseline.
 func (c *candidate) waits() bool { return c.baseline == nil || c.slow() }
 
 // These constants set the time limit of a run of the baseline.
@@ -43,7 +44,7 @@ const (
 	minFirstLimit = time.Second
 	minQuickLimit = 250 * time.Millisecond // replaces minFirstLimit among many quick tests
 	minLastLimit  = 10 * time.Second       // even the shortest search lets a run take that long
-	limitGrowth   = 4
+	limitGrowth   = 4                      // the factor by which the limit grows from one run to the next
 )
 
 // nextLimit returns how long the next run of the test may take, or 0 if it gets none. Its first limit is its share of
@@ -70,7 +71,7 @@ func (s *scheduler) candidates(all []run.Test) []*candidate {
 	return candidates
 }
 
-// pace has how long the baselines of each package have taken. It is safe for concurrent use.
+// pace records how long the baselines of each package have taken, by package path. It is safe for concurrent use.
 type pace struct {
 	mu    sync.Mutex
 	tests map[string]int
@@ -227,8 +228,9 @@ func (s *scheduler) examineAlone(p gotest.Package, tests []*candidate) {
 	s.build.tree.Serialize(p)
 }
 
-// withoutOthers returns the baseline of a test after the control runs for a problem that other tests may have caused.
-// The test is examined while no other test runs. If it passes then, it runs beside the same tests again.
+// withoutOthers checks by control runs whether other tests have caused a problem in a test's baseline, and returns the
+// resulting baseline. The test is examined while no other test runs. If it passes then, it runs beside the same tests
+// again.
 func (e *env) withoutOthers(c *candidate, all []*candidate) run.Baseline {
 	var alone run.Baseline
 	facts := account.Facts{BesideOthers: mayBeDisturbed(*c.baseline)}

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// forFailure returns the test with the binary that can show a failure.
+// forFailure returns t with a binary that can reproduce a failure. For a data race in a generated test, that is the
+// binary with the race detector.
 func (e *env) forFailure(t run.Test, cause *explore.Failure) run.Test {
 	if g := e.traits.Generator; g != nil && verdict.SymptomOf(cause) == verdict.DataRace {
 		return g.WithRaceDetector(t)

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// exiting is a test whose process always fails.
+// exiting is a run.Harness whose test process always fails.
 type exiting struct{ run.GoTest }
 
 func (exiting) Start(ctx context.Context, _ run.Test, _ overlay.Run, _ run.Options) (run.Result, error) {

@@ -17,14 +17,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// knownFailure is the failure of a file that existed before the search.
+// knownFailure is the failure of a failure file that existed before the search.
 type knownFailure struct {
 	finding  explain.Finding
 	pkg      gotest.Package
-	scenario string   // the test whose search owns the file
-	also     []string // other tests that fail in the same way, and that the file covers, too
-	stored   verdict.Stored
-	// seen is the failure as this search has had it, in the replay or later. It is nil until then.
+	scenario string         // the test whose search owns the file
+	also     []string       // other tests that fail in the same way, and that the file covers, too
+	stored   verdict.Stored // the failure as the file stores it
+	// seen is the failure as it has occurred in this search, in the replay or in a later run. It is nil until then.
 	seen *explore.Failure
 
 	// These fields are set only for an accepted failure.
@@ -36,7 +36,8 @@ type knownFailure struct {
 // knownFailures has the failures whose replays fail, and the accepted failures, whether or not their replays fail.
 type knownFailures []*knownFailure
 
-// covers reports whether the failure is known for a scenario, or for a member of its group.
+// covers reports whether the failure is known for a scenario. A scenario here is a test with the path of its package,
+// or a group of tests that run in one process, of which one member suffices.
 func (k *knownFailure) covers(scenario string) bool {
 	path, name, _ := TestOf(scenario)
 	members := gotest.Neighbors(name)
@@ -85,7 +86,7 @@ func (all knownFailures) countMessage(scenario string, f *explore.Failure) {
 	}
 }
 
-// report returns the finding of a failure that the search has had.
+// report returns the finding for a known failure that has occurred in the search.
 func (k *knownFailure) report() explain.Finding {
 	f, accepted := k.finding, k.stored.Failure
 	if f.Accepted == "" {
@@ -106,7 +107,7 @@ func (all knownFailures) of(scenario string) knownFailures {
 	return slices.DeleteFunc(slices.Clone(all), func(k *knownFailure) bool { return !k.covers(scenario) })
 }
 
-// count records that a search has had the failure in some runs of a test. If the replay did not have the failure, the
+// count records that the failure has occurred in some runs of a test. If the replay did not have the failure, the
 // finding now describes these runs. From then on the file matches only this exact verdict.Identity, even if the file
 // stores only part of an identity.
 func (k *knownFailure) count(test run.Test, found explore.Found, runs int) {
@@ -133,7 +134,8 @@ func (k *knownFailure) count(test run.Test, found explore.Found, runs int) {
 	}
 }
 
-// newKnown returns the known failure of a file, before any run has had it.
+// newKnown returns the known failure of a file, before the failure has occurred in any run. accepted is the user's
+// reason for accepting it, or "".
 func newKnown(p gotest.Package, scenario string, kept findings.Kept, accepted string) *knownFailure {
 	k := &knownFailure{
 		pkg: p, scenario: scenario, also: settings.Read(kept.File.Config).Also, stored: run.StoredIn(p, kept.File),
@@ -162,6 +164,7 @@ func (p *replayer) recognize(test run.Test, stored verdict.Stored, r *findings.R
 	}
 }
 
+// recordRenaming records that failure files of earlier releases have stored the failure now under previousKeys.
 func (p *replayer) recordRenaming(scenario string, now *explore.Failure, previousKeys []string) {
 	path, name, _ := TestOf(scenario)
 	p.env.Recorder.Renamed(shards.Renaming{Scenario: path + "." + topOf(name), Key: now.Key, Previous: previousKeys})
@@ -223,7 +226,7 @@ func (p *replayer) knownAs(test run.Test, found explore.Found) *knownFailure {
 	return nil
 }
 
-// nameUnseen prints the accepted failures that neither their replay nor the search has had.
+// nameUnseen prints the accepted failures that have occurred neither in their replay nor in the search.
 func (p *replayer) nameUnseen() {
 	for _, k := range p.lost {
 		isSeen := func(other *knownFailure) bool { return k.stored.Is(other.seen) }
@@ -243,9 +246,9 @@ func (all knownFailures) areAccepted(report explore.Report) bool {
 	})
 }
 
-// Reproduce replays a file, and measures which values of its message vary. seen has what a search knows of that. If
-// neither the replay nor a similar schedule has the failure of the file, instead says what happens. All files of one
-// Engine must need the same build.
+// Reproduce replays a file, and measures which values in its failure's message vary between runs. seen has the messages
+// that a search has already collected. If neither the replay nor a similar schedule has the failure of the file, the
+// result instead describes what happens. All files of one Engine must need the same build.
 func (e *Engine) Reproduce(kept findings.Kept, seen verdict.Samples) (m Measured, instead string, _ error) {
 	test, err := e.testOf(kept.File)
 	if removed, isRemoved := errors.AsType[removedError](err); isRemoved {

@@ -19,11 +19,11 @@ import (
 // Guidance says how a search is steered, and what it measures.
 type Guidance struct {
 	LongDelays   bool   // goroutines may be delayed for longer than overlay.MaxStall
-	Busy         bool   // see planner.Options
+	Busy         bool   // goroutines are also delayed as on a busy machine; see planner.Options
 	UntilQuiet   int    // a test's search ends after this many runs without anything new; 0: no limit
 	Cover        bool   // measure code coverage
 	CoverProfile string // If it is set, the coverage is written to this file.
-	// Features has the settings.BusyFeatures of the runs.
+	// Features says which settings.BusyFeatures, which make runs slower, the runs use.
 	Features settings.Features
 	// Watch, if it is set, returns the lines of the first package that Engine.Reached reports on. It cannot be combined
 	// with Cover.

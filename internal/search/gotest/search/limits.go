@@ -30,7 +30,7 @@ func timeoutGaps(test run.Test, r run.Result) (a account.Account) {
 	return a
 }
 
-// refusalGaps returns a gap for each connection or program that the isolation has refused in a run, but not in the
+// refusalGaps returns a gap for each connection or program that the test's sandbox has refused in a run, but not in the
 // test's baseline or an earlier run. A test gets at most maxRefused of them.
 func (s *seen) refusalGaps(r run.Result) (a account.Account) {
 	const maxRefused = 20

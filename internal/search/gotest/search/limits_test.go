@@ -27,6 +27,7 @@ func testWith(r overlay.Result) run.Test {
 	return run.Test{Name: "TestX", Harness: fakeHarness{end: end}}
 }
 
+// A run whose virtual time exceeds the timeout of go test is reported as a gap, that is, as a line "not checked".
 func TestARunBeyondTheTimeoutOfGoTestIsNamed(t *testing.T) {
 	for took, gaps := range map[time.Duration]int{time.Minute: 0, time.Hour: 1} {
 		tests := []Searched{{Test: testWith(overlay.Result{Passed: true, Virtual: took})}}
@@ -68,6 +69,7 @@ func TestAFileThatIsNotReplayedAsRecordedIsReportedAsNotChecked(t *testing.T) {
 	require.Contains(t, p.aside.Lines()[0], "--short --tags b")
 }
 
+// A failure file names the failing subtest only if a second, passing run has a subtest of the same name.
 func TestAFailingSubtestIsRecordedIfAnotherRunHasItsName(t *testing.T) {
 	test := testWith(overlay.Result{Passed: true, Output: []byte("\x16=== RUN   TestX\n\x16=== RUN   TestX/a/12\n")})
 	for name, want := range map[string]string{"TestX": "", "TestX/a/1": "", "TestX/a/12": "TestX/a/12"} {
@@ -79,7 +81,7 @@ func TestAFailingSubtestIsRecordedIfAnotherRunHasItsName(t *testing.T) {
 }
 
 func TestCheckThatAnyRunReachedIsNotReportedAsUnchecked(t *testing.T) {
-	var r reach
+	var r reach // collects what the runs report as checked or not checked
 	for _, kind := range []records.Kind{records.Unreached, records.Reached, records.Unreached} {
 		r.add(records.Log{Entries: []records.Entry{
 			{Kind: kind, Name: "Get"}, {Kind: records.Unreached, Name: "Put", Text: "unblock it"},

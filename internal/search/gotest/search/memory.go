@@ -24,14 +24,14 @@ type Memory struct {
 	// Alone says why the tests run one at a time; empty if they do not.
 	Alone  string                   `json:"alone,omitempty"`
 	Tests  map[string]Remembered    `json:"tests"`
-	Suites map[string]subtests.List `json:"suites"`
+	Suites map[string]subtests.List `json:"suites"` // the subtests of each test
 
 	path string
 }
 
 // Remembered is what is known of a test that can be searched.
 type Remembered struct {
-	Examined run.Baseline `json:"examined"`
+	Examined run.Baseline `json:"examined"` // the test's baseline
 	Progress Progress     `json:"progress"`
 }
 

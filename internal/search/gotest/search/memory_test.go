@@ -51,14 +51,17 @@ func TestNothingIsRememberedOfACluster(t *testing.T) {
 	require.Empty(t, m.Tests)
 }
 
+// Runs that an earlier search has made count only if the test's baseline is unchanged, and they never replace new runs.
 func TestEarlierRunsCountOnlyWithTheSameBaselineAndANewRun(t *testing.T) {
 	e, m := New(t.Context(), Config{}), Memory{Tests: map[string]Remembered{}}
 	e.scheduler.memory = map[string]Memory{"": m}
 	m.Note("TestX", run.Baseline{Hash: 1}, Progress{Runs: 50}, false)
-	require.True(t, e.scheduler.candidates([]run.Test{{Name: "TestX"}})[0].waits())
+	require.True(t, e.scheduler.candidates([]run.Test{{Name: "TestX"}})[0].waits()) // The baseline is run again.
 	require.Equal(t, 50, m.resume("TestX", run.Baseline{Hash: 1}).Runs)
 	require.Zero(t, m.resume("TestX", run.Baseline{Hash: 2}))
 
+	// Despite 50 earlier runs, a test without a new run is not counted as searched, is not finished, and still gets
+	// runs.
 	require.Zero(t, Result{Tests: []Searchable{{Earlier: 50}}}.Coverage().Searched)
 	shared := Campaign{}.open()
 	shared.add([]Searched{{Alone: true, Before: Progress{Runs: 50}}})

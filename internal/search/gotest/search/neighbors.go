@@ -16,29 +16,29 @@ import (
 )
 
 // Under go test, the tests of a package share a process: a goroutine of one test may still run during the next test,
-// and parallel tests run side by side. So the search ends with groups of tests that have passed alone. A group runs
-// like one test, under the name that gotest.GroupOf gives it.
+// and parallel tests run side by side. So the search ends with groups of such neighbors: tests that have passed alone,
+// and now run in one process. A group runs like one test, under the name that gotest.GroupOf gives it.
 
 const (
 	maxNeighbors    = 8  // the most members of a group
 	neighborShare   = 8  // Groups get one part in this many of the time of a search.
-	minNeighborRuns = 50 // A group gets this many runs, or a quarter of the runs of a test.
+	minNeighborRuns = 50 // the minimum number of runs of a group; see searchNeighbors
 
-	minSlowMember = 100 * time.Millisecond // A test with shorter runs joins a group in any search.
+	minSlowMember = 100 * time.Millisecond // A test whose run takes less time is never too slow for a group.
 	narrowingTime = 10 * time.Second       // the time for shrinking a failure before members are left out
 )
 
 // neighborhood has the results of the search of groups.
 type neighborhood struct {
 	reports []Report
-	account account.Account // the gaps, and the baselines that have not passed
+	account account.Account // what was not checked, and the baselines that have not passed
 	runs    int
 }
 
 // member has the properties of a test that decide which groups it joins.
 type member struct {
 	name                 string
-	concurrent, parallel bool
+	concurrent, parallel bool // whether the test has concurrency of its own, and whether it calls t.Parallel
 }
 
 // groupsOf divides the tests of a package, given in source order, into groups. Go runs the parallel tests last and all
@@ -151,7 +151,8 @@ func (s *scheduler) searchNeighbors(tests []*candidate, reports []Report, limit 
 	return n
 }
 
-// searchGroups examines and searches groups for some time, and adds the results to n. It completes the campaign.
+// searchGroups runs the baselines of groups, searches the groups for the rest of the time limit, and adds the results
+// to n. It fills in the other fields of campaign.
 func (s *scheduler) searchGroups(groups []*candidate, campaign Campaign, limit time.Duration, n *neighborhood) {
 	if len(groups) == 0 {
 		return
@@ -163,7 +164,7 @@ func (s *scheduler) searchGroups(groups []*candidate, campaign Campaign, limit t
 		}
 	})
 	var searched []Searched
-	late := len(groups)
+	late := len(groups) // the groups that the time does not suffice for
 	for _, c := range only(groups, func(c *candidate) bool { return c.baseline != nil }) {
 		if test, needsRuns := s.admitGroup(c, n); needsRuns {
 			searched = append(searched, test)
@@ -182,7 +183,7 @@ func (s *scheduler) searchGroups(groups []*candidate, campaign Campaign, limit t
 	}
 }
 
-// admitGroup accounts for the baseline of a group, and reports whether the group needs runs.
+// admitGroup adds the outcome of a group's baseline to n, and reports whether the group needs runs.
 func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needsRuns bool) {
 	b, test := *c.baseline, c.baseline.Configure(c.test)
 	test.EndsAll = false // Each member has had its own search for leaks.
@@ -227,8 +228,8 @@ func (e *Engine) withNeighbors(reports []explore.Report) ([]explore.Report, acco
 	return reports, n.account
 }
 
-// isReported reports whether a file or an earlier report has the failure of a group for one of its members. runs is the
-// number of runs of the group.
+// isReported reports whether the failure of a group is already known: a failure file has it, or the report of one of
+// the group's members. runs is the number of runs of the group.
 func (e *Engine) isReported(group run.Test, found explore.Found, runs int, reports []explore.Report) bool {
 	if k := e.replayer.known.find(group.ScenarioName(), found.Outcome.Failure); k != nil {
 		k.count(group, found, runs)

@@ -13,8 +13,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 )
 
+// A group is a set of tests that run in one process. The neighbors of a test are the other members of its group.
 func TestGroupsFollowTheOrderOfGoTest(t *testing.T) {
-	// A capital letter is a test with goroutines, and a digit is a parallel test.
+	// Each character is a test. A capital letter is a test with goroutines, and a digit is a parallel test. The wanted
+	// groups are separated by spaces.
 	for tests, want := range map[string]string{
 		"A": "", "abC": "", "Ab": "Ab", "A1b": "Ab1", "Abcdefgh": "Abcdefgh", "AbcdefgHi": "AbcdefgH Hi",
 		"abcdefghIj": "hIj",
@@ -32,7 +34,8 @@ func TestGroupsFollowTheOrderOfGoTest(t *testing.T) {
 }
 
 func TestGroupsAroundATestHaveTheTestsThatMayStillRun(t *testing.T) {
-	// A capital letter is a test with goroutines, and a digit is a parallel test. The wanted test follows the dash.
+	// A capital letter is a test with goroutines, and a digit is a parallel test. The groups are formed around the test
+	// that follows the dash.
 	for tests, want := range map[string]string{
 		"ab-cD": "", "A1b-cD": "Ac", "A1b-2C3": "AC132", "ABCDEFGHI-j": "CDEFGHIj ABj",
 	} {

@@ -14,9 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
-// reduceAll returns the finding of each failure. The time goes to the failures in their order, and first to one failure
-// of each cause. A failure counts as a copy of an earlier failure if the two look alike, or if the delay that explains
-// the earlier failure causes it, too.
+// reduceAll shrinks each failure and returns its finding. total is the time for all of them. Failures are shrunk in
+// their order, but one failure of each cause comes first, and its copies follow at the end. A failure counts as a copy
+// of an earlier failure if the two look alike, or if the delay that explains the earlier failure causes it, too.
 func (r *reducer) reduceAll(found []*foundFailure, total time.Duration, spent func() time.Duration) []explain.Finding {
 	reduced, done := make([]explain.Finding, len(found)), 0
 	reduce := func(i int, limit time.Duration, earlier []overlay.Taken) {
@@ -49,9 +49,9 @@ func (r *reducer) reduceAll(found []*foundFailure, total time.Duration, spent fu
 	return reduced
 }
 
-// shareOf returns the time for reducing the next failure, when done out of all failures have been reduced. A
-// confirmation needs a build, and so may take more than its share. Each later failure still gets half of an equal
-// share, until twice the total time is spent.
+// shareOf returns the time for reducing the next failure, when done out of all failures have been reduced. Confirming a
+// failure with plain go test needs a build, and so may take more than its share. Each later failure still gets half of
+// an equal share, until twice the total time is spent.
 func shareOf(total, spent time.Duration, done, all int) time.Duration {
 	share := (total - spent) / time.Duration(all-done)
 	if spent < 2*total {
@@ -60,7 +60,8 @@ func shareOf(total, spent time.Duration, done, all int) time.Duration {
 	return share
 }
 
-// likeness is what the copies of a failure in the tests of one package, or in the rows of a table, have in common.
+// likeness is what the copies of a failure have in common when it occurs in several tests of one package, or in several
+// cases of a table-driven test. path is the package, and form is the start of the message without its values.
 type likeness struct{ path, kind, line, form string }
 
 func likenessOf(test run.Test, found *foundFailure, source gotest.Source) likeness {

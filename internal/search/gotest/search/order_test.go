@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// orderedSuite notes the order in which failures are reduced.
+// orderedSuite records the order in which failures are shrunk and described.
 type orderedSuite struct {
 	timedSuite
 	keys *[]string
@@ -48,6 +48,8 @@ func TestProductFailuresAndDistinctCausesAreShrunkBeforeDuplicates(t *testing.T)
 	require.Equal(t, []string{keys[3], keys[0], keys[2], keys[1]}, reduced)
 }
 
+// An earlier version of windtunnel compared only the beginning of messages, and wrote one failure file for all failures
+// that began alike. If the user has accepted that file, it must still cover all of these failures.
 func TestAnAcceptedFileOfAnEarlierVersionCoversTheOtherMessagesOfItsSearch(t *testing.T) {
 	swap := &explore.Failure{Key: "a_test.go:7", Message: "got [bob ann]"}
 	k := &knownFailure{pkg: gotest.Package{Path: "a"}, scenario: "a.TestA", seen: swap}

@@ -8,8 +8,8 @@ import (
 
 // This file lets a search continue after Config.For, until each test has had its turn or Config.MaxFor has passed.
 
-// admitLate makes the baselines that did not fit into Config.For. Each run gets half of the time that is left, so that
-// a test which never ends leaves time for the other tests.
+// admitLate runs the baselines that did not fit into Config.For, and adds their tests to the campaign. Each run gets
+// half of the time that is left, so that a test which never ends leaves time for the other tests.
 func (s *scheduler) admitLate(tests []*candidate) {
 	late := only(tests, func(c *candidate) bool { return !c.admitted && c.waits() })
 	s.inOvertime(func() {

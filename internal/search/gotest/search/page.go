@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
-// writePage writes the HTML page of a new failure beside its file. For the failure of a cluster, the diagram serves as
-// the page.
+// writePage writes the HTML page of a new failure beside its failure file. It leaves a failure of a cluster alone,
+// which already has a page with its diagram.
 func (e *env) writePage(f *explain.Finding) {
 	if f.File == "" || f.Page != "" {
 		return

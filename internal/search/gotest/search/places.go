@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 )
 
-// places returns the source lines that have had holds, from which the next search starts, and how many such places the
-// holds of this search have covered.
+// places returns how often goroutines have been held (stopped while a fault begins) at each place in the source,
+// including in earlier searches. The next search starts from these numbers. counts summarizes them for the report.
 func (k *Knowledge) places() (all planner.Places, counts planner.PlaceCounts) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

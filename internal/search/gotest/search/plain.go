@@ -19,7 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// PlainRuns says how the plain runs of a search have ended.
+// PlainRuns says how the plain runs of a search have ended. A plain run is one run of a package's tests as ordinary Go,
+// without the simulation.
 type PlainRuns struct {
 	Command  string  `json:"command"` // go test, with or without -race
 	Packages int     `json:"packages"`
@@ -32,7 +33,7 @@ type PlainRuns struct {
 type Flake struct {
 	Package string `json:"package"`
 	Test    string `json:"test"`
-	Key     string `json:"key"`
+	Key     string `json:"key"` // the kind of the failure and its line
 }
 
 // describe returns a line about the runs, or nothing if there were none.
@@ -58,7 +59,7 @@ type plainStep struct {
 
 	runner *plainrun.Runner // nil unless the runs take place
 	early  []*plainrun.Run  // the runs that have ended before the simulated runs began
-	other  account.Account  // the gaps, and the runs that have not passed
+	other  account.Account  // the gaps ("not checked" lines), and the runs that have not passed
 }
 
 // open prepares the runs, or notes why there are none.
@@ -91,8 +92,8 @@ func (s *plainStep) open() {
 	}
 }
 
-// partOf returns the shard's part of all, like shards.Share. Unlike that function, it never gives an item to two
-// shards.
+// partOf returns the items of all that belong to a shard, like shards.Share. Unlike that function, it never gives an
+// item to two shards, even if there are more shards than items.
 func partOf[T any](shard shards.Shard, all []T) (own []T) {
 	indexes := make([]int, max(len(all), shard.Count()))
 	for i := range indexes {
@@ -130,12 +131,14 @@ func (s *plainStep) start() {
 	}
 }
 
+// await waits for the plain runs, and returns those that have ended. It gives up if no run ends for the time patience;
+// 0 means no limit.
 func (s *plainStep) await(patience time.Duration) []*plainrun.Run {
 	defer s.env.sayProgress(func() string { return "running " + s.runner.Name() })()
 	return s.runner.Await(patience)
 }
 
-// close ends the runs that are left, and removes the builds with the detector.
+// close ends the runs that are left, and removes the binaries that were built with the race detector.
 func (s *plainStep) close() {
 	s.detector.close()
 	if s.runner != nil {

@@ -25,7 +25,8 @@ func isSimulated(test string) bool {
 }
 
 // report adds the failures of a plain run to the findings, unless the findings already have them. It reports whether
-// the run has a failure that no control run has explained away.
+// the run has any failure besides the failures that control runs have shown to be caused by windtunnel, or that are
+// reported separately as flaky tests.
 func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
 	p := plain.Test.Package
 	files, excused := s.filesOf(p), 0
@@ -37,8 +38,8 @@ func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
 			file.seen = f.Failure
 		}
 		isAccepted := file != nil && file.finding.Accepted != ""
-		// If the message has other values than the accepted failure, that counts only if the simulation has had those
-		// values, too, because more values vary in a plain run.
+		// A failure may match an accepted file, but have other values in its message. It then counts as unaccepted only
+		// if the simulation has found it, too, because more values vary in a plain run.
 		if (!isAccepted || !file.stored.HasValues(f.Failure)) && explainPlain(r.Findings, plain, f) {
 			continue
 		}
@@ -85,8 +86,8 @@ func (s *plainStep) judge(r *Result, plain *plainrun.Run, f plainrun.Failure) ac
 	return reason
 }
 
-// explainPlain reports whether one of the findings that count is the same failure as f. If so, it notes in that finding
-// that the plain run has had it, too.
+// explainPlain reports whether f is the same failure as one of the findings that fail the search. If so, it notes in
+// that finding that the plain run has had it, too.
 func explainPlain(all []explain.Finding, plain *plainrun.Run, f plainrun.Failure) bool {
 	p := plain.Test.Package
 	at := slices.IndexFunc(all, func(other explain.Finding) bool {
@@ -136,6 +137,7 @@ func (s *plainStep) filesOf(p gotest.Package) (files plainFiles) {
 	return files
 }
 
+// hasNoSchedule reports whether a failure file comes from go test without the simulation, and so cannot be replayed.
 func hasNoSchedule(k findings.Kept) bool { return settings.Read(k.File.Config).Loop != "" }
 
 // find returns the file that has a failure, or nil.
@@ -158,7 +160,7 @@ func (s *plainStep) addKnown(r *Result, plain *plainrun.Run, f plainrun.Failure,
 	r.Findings, s.other = append(r.Findings, finding), s.other.Plus(account.OfFailed(account.Facts{}, 1))
 }
 
-// nameUnseen says which files without a schedule have not had their failures this time.
+// nameUnseen reports as not checked each unaccepted failure file whose failure the plain run has not reproduced.
 func (s *plainStep) nameUnseen(files plainFiles) {
 	const why = "one plain run has not had it; `windtunnel verify` repeats that run"
 	for _, k := range files {

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
 )
 
-// detailf prints what only -v shows: what has gone as usual, and what the user cannot act on.
+// detailf prints only with -v. It is for routine messages, and for messages that the user cannot act on.
 func (e *env) detailf(format string, args ...any) {
 	if e.Verbose {
 		e.printf(format, args...)
@@ -39,7 +39,7 @@ func (e *Engine) printCounts() {
 	e.env.printf("%s\n", line)
 }
 
-// describeRuns counts the random runs, and the orders that were enumerated beside them.
+// describeRuns counts the random runs, and the orders (interleavings) that were enumerated in addition.
 func describeRuns(random int, tests []Searchable) string {
 	orders := 0
 	for _, t := range tests {

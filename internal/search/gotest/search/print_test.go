@@ -43,6 +43,8 @@ func TestLongDelaysAreSuggestedForAPackageWithTimers(t *testing.T) {
 	require.Equal(t, []string{"--long-delays"}, e.promisingFlags())
 }
 
+// An order is one interleaving of database statements, which windtunnel races runs systematically, in addition to its
+// random runs.
 func TestTheCountOfRunsIncludesTheOrders(t *testing.T) {
 	groups := []Searchable{{Orders: Orders{Count: 1200}}, {Orders: Orders{Count: 25}}, {}}
 	require.Equal(t, "1225 orders and 1 random run", describeRuns(1, groups))

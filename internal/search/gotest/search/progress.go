@@ -50,22 +50,22 @@ func (e *env) sayProgress(state func() string) (stop func()) {
 	return func() { close(done); printing.Wait() }
 }
 
-// A stage is a part of the reduction of a failure.
+// A stage is one step in the processing of a failure that the search has found.
 type stage int32
 
 const (
-	shrinking stage = iota
-	compiling
-	confirming
-	measuring
+	shrinking  stage = iota
+	compiling        // compiling for plain go test
+	confirming       // reproducing the failure with plain go test
+	measuring        // measuring how often the failure occurs
 )
 
-// shrinkProgress says how far the reduction of some failures is. It is safe for concurrent use.
+// shrinkProgress says how far the processing of a search's failures is. It is safe for concurrent use.
 type shrinkProgress struct {
 	failures int
-	begun    atomic.Int64
+	begun    atomic.Int64 // the number of failures whose processing has begun
 	stage    atomic.Int32
-	choices  atomic.Int64 // left of the current failure; 0 until it has become smaller
+	choices  atomic.Int64 // the choices that the current failure still has; 0 until shrinking has removed any
 }
 
 func (p *shrinkProgress) beginNext() {

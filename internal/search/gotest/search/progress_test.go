@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestALogGetsRareProgressUntilTheStepEnds(t *testing.T) {
+func TestProgressIsLoggedEvery30SecondsUntilItIsStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var printed strings.Builder
 		progress := &shrinkProgress{failures: 2}

@@ -10,26 +10,28 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Rates are measured in batches, so that they do not depend on the number of cores.
+// The rate of a failure is the fraction of runs that have it; `windtunnel verify` derives from it how many runs confirm
+// a fix. Rates are measured in batches of runs, so that they do not depend on the number of cores.
 const (
-	aimedBatch     = 24
-	freshBatch     = 200 // The planner needs that many runs to combine several delays.
+	aimedBatch     = 24  // runs in a batch of aimed runs
+	freshBatch     = 200 // ordinary runs in a batch; the planner needs that many to combine several delays
 	maxRatedRuns   = 400
 	enoughFailures = 8 // A more exact rate would hardly shorten `windtunnel verify`.
 )
 
-// addRates measures, within limit, how often further runs have a reduced failure, and adds these rates to the failure's
-// settings.
+// addRates measures, within limit, how often further runs have a failure that was shrunk, and adds these rates to the
+// failure's settings.
 func (r *reducer) addRates(c *settings.Config, e explain.Explanation, limit time.Duration) {
-	if r.env.Wanted != nil && !e.Test.Programs { // The search has ended at its first failure.
+	// The search has ended at its first failure, so its own runs give no good rate.
+	if r.env.Wanted != nil && !e.Test.Programs {
 		more := r.measure(e, Campaign{Seeds: freshBatch, Busy: r.env.Busy, For: limit / 2})
 		c.Rate = settings.Rate{Failed: c.Rate.Failed + more.Failed, Runs: c.Rate.Runs + more.Runs}
 	}
 	c.Provocation = r.provoke(e, limit/2)
 }
 
-// provoke measures, within a time, how often aimed runs have a failure that was reduced. The programs of ops.Check
-// belong to no line of source, so their failures get no such rate.
+// provoke measures, within limit, how often aimed runs have a failure that was shrunk. The sets of concurrent calls
+// that ops.Check generates (Test.Programs) belong to no line of source, so their failures get no such rate.
 func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p settings.Provocation) {
 	t, failing := e.Test, e.Narrative.Run
 	if t.Programs || t.With != nil || !failing.Ran {
@@ -49,7 +51,8 @@ func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p setting
 	return p
 }
 
-// measure repeats a campaign, within its time, until it has had a failure often enough.
+// measure repeats a campaign until its runs have had the failure of e enoughFailures times, or until its time or
+// maxRatedRuns is used up.
 func (r *reducer) measure(e explain.Explanation, c Campaign) (rate settings.Rate) {
 	long := explain.NeedsLongDelays(e.Cause, e.File.Choices) // Engine.SearchAgain decides in the same way.
 	c.Parallel, c.LongDelays, c.Busy = r.env.Parallel, long && r.env.LongDelays, long && c.Busy

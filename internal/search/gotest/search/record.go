@@ -24,7 +24,7 @@ type recorder struct {
 	env   *env
 	build *Build
 	early []string // failure files that were written before they were shrunk
-	final []string // the early files that now have a final failure
+	final []string // the paths in early that have been overwritten with a shrunk failure
 }
 
 // causeOf returns what identifies a finding across tests and shards. A crash, race, deadlock or leak outside of test
@@ -54,6 +54,7 @@ func (r *recorder) record(f explain.Finding) {
 		Cause: cause, Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
 		Message: f.Message, Accepted: f.Accepted, Rank: f.Rank,
 	}
+	// The variant tells apart findings with the same cause. Unplaced identifies the failure without line numbers.
 	if id := f.Unplaced; id != (verdict.Identity{Key: id.Key}) || len(f.Operations) > 0 {
 		variant := strings.Join(append([]string{id.Subtest, id.Form, id.Waits}, f.Operations...), " ")
 		recorded.Cause.Variant = fmt.Sprintf("%08x", uint32(choice.HashString(0, variant)))
@@ -61,7 +62,7 @@ func (r *recorder) record(f explain.Finding) {
 			recorded.Cause.Variant += fmt.Sprintf("%08x", uint32(choice.HashString(0, id.Phrases)))
 		}
 	}
-	if f.OtherValues {
+	if f.OtherValues { // only values in its message differ from an accepted failure
 		recorded.Cause.Variant += "v"
 	}
 	if !f.HasCluster() && f.Title == "" {
@@ -113,7 +114,8 @@ func (r *recorder) inFolder(path string) (string, error) {
 	return copied, nil
 }
 
-// recordEarly records a failure as it was found, so that a search that is killed does not lose it.
+// recordEarly records a failure as it was found, so that a search that is killed does not lose it. repeat is the
+// command that repeats the run.
 func (r *recorder) recordEarly(test run.Test, found explore.Found, repeat string) {
 	cause := found.Outcome.Failure
 	if r.env.Recorder == nil {

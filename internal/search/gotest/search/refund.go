@@ -6,15 +6,16 @@ import (
 )
 
 // Under some schedules a quick test takes a minute, as in a livelock. Such a run is never stopped early, because it may
-// be a failure that does not recur. Instead each run has a time slice, and the search is extended by the time by which
-// a run exceeds it.
+// end in a failure that does not recur. Instead each run has a time slice. If a run takes longer, the search is
+// extended by the excess, so that the other tests lose no time.
 
 const (
 	slicesOfSearch = 20 // A slice is at least the time of the search divided by this.
 	sliceGrowth    = 8  // A slice is at least this many times as long as a usual run of its test.
 )
 
-// minSliceOf returns the shortest time slice in a search of some tests, or 0 if their runs need none.
+// minSliceOf returns the shortest time slice in a search with the given number of tests and total time. It returns 0
+// for a single test, which needs no slices.
 func minSliceOf(tests int, total time.Duration) time.Duration {
 	if tests < 2 {
 		return 0
@@ -22,8 +23,8 @@ func minSliceOf(tests int, total time.Duration) time.Duration {
 	return max(total/slicesOfSearch, time.Second)
 }
 
-// refund extends the search by the time by which a run has exceeded its slice. first is the length of the run, and took
-// also includes its repetitions.
+// refund extends the search by the time by which a run has exceeded its slice. first is the duration of the run itself,
+// and took also includes the repetitions of that run.
 func (s *sharing) refund(test int, first, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

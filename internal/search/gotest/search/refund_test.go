@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// timed is a test whose runs take some virtual time. They time out after a minute.
+// timed is a fake harness whose runs take a fixed virtual time. They time out after a minute.
 type timed struct {
 	run.GoTest
 	takes time.Duration
@@ -66,6 +66,7 @@ func TestASlowTestIsStillSearched(t *testing.T) {
 	require.Equal(t, slow.account.Started, slow.account.Passed)
 }
 
+// The programs are the sequences of calls that a test of package sim/ops generates.
 func TestSlowProgramsAreNeitherAFailureNorAPass(t *testing.T) {
 	programs := run.Test{Name: "TestOps", Harness: timed{takes: time.Hour}, Profile: run.Profile{Programs: true}}
 	_, slow := searchBeside(t, programs, 1)

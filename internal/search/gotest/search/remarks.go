@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// noteSeen counts the assertions of a baseline, and prints its warnings.
+// noteSeen adds the assertions that a test's baseline has made to the tally of the search, and prints the baseline's
+// notes and warnings.
 func (r *roster) noteSeen(test run.Test, b run.Baseline) {
 	r.tally.Add(b.Assertions)
 	r.env.printf("%s", run.DescribeNotes(test.ScenarioName(), b.Notes))
@@ -34,8 +35,8 @@ func (r *roster) noteSeen(test run.Test, b run.Baseline) {
 	}
 }
 
-// admitWithoutRuns adds a test to the result without further runs, with only what its baseline or its enumeration has
-// shown.
+// admitWithoutRuns adds a test to the result without further runs. The result has only what the test's baseline, or the
+// systematic search of enumerate.go, has shown.
 func (r *roster) admitWithoutRuns(test run.Test) {
 	r.reports = append(r.reports, Report{Report: explore.Report{Scenario: test.ScenarioName()}})
 }

@@ -23,17 +23,17 @@ import (
 type replayer struct {
 	env        *env
 	recorder   *recorder
-	detector   *detector
+	detector   *detector // replays data races with the race detector
 	known      knownFailures
 	lost       knownFailures              // the files whose replays did not have their failures
 	unaccepted map[string][]explore.Found // by scenario, the other failures that replays of accepted files have had
-	unwritten  []findings.Kept            // see Result.Unwritten
-	aside      account.Account            // the other runs that have failed during replays that have passed
+	unwritten  []findings.Kept            // new failures of replays, whose files are not written yet
+	aside      account.Account            // the runs that were set aside during replays, and what was not checked
 	omitted    account.Account            // a "not checked" line for each file that was not replayed
 }
 
-// replayFile runs the schedule of a failure, and then similar schedules. A run without a result is an error, not a
-// failure. It also returns the test with the settings of the file.
+// replayFile runs the schedule of a failure file (a "kept" failure), and then up to the given number of similar
+// schedules. A run without a result is an error, not a failure. It also returns the test with the settings of the file.
 func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (run.Test, findings.Replayed, error) {
 	stored := run.StoredIn(test.Package, kept.File)
 	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
@@ -67,11 +67,12 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (r
 	return test, replayed, err
 }
 
-// A refusedReplayError says that a replay has no result, because a write of its test was refused.
+// A refusedReplayError says that a replay has no result, because its test has tried to write a file of the user and was
+// refused.
 type refusedReplayError struct{ error }
 
-// replayAlone replays the only file of a command. It returns the test as it has run, and a function that makes the
-// finding if the replay fails.
+// replayAlone replays a failure file that a command has named as its only file. It returns the test as it has run, and
+// a function that makes the finding if the replay fails.
 func (p *replayer) replayAlone(
 	test run.Test, kept findings.Kept,
 ) (_ run.Test, _ findings.Replayed, finding func() explain.Finding, _ error) {
@@ -208,7 +209,8 @@ func (p *replayer) omit(kept findings.Kept, why string) {
 	p.omitted.AddGap("the failure of "+filepath.Base(kept.Path), why)
 }
 
-// noteMissingFlags notes that a passing replay shows no fix if the search lacks flags that the file keeps.
+// noteMissingFlags notes that a passing replay does not prove a fix if the search lacks flags with which the failure
+// was found.
 func (p *replayer) noteMissingFlags(kept findings.Kept) {
 	stored, flags := settings.Read(kept.File.Config), ""
 	if stored.Short && !p.env.Short {

@@ -26,7 +26,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// reducer turns the failing runs of a search into findings: it shrinks them, and writes their files.
+// reducer turns the failing runs of a search into findings: it reduces (shrinks) them, and writes their files.
 type reducer struct {
 	env      *env
 	build    *Build
@@ -63,7 +63,7 @@ func (r *reducer) explainer() explain.Explainer {
 type foundFailure struct {
 	explore.Found
 	scenario string
-	runs     int
+	runs     int      // the number of runs of the scenario
 	also     []string // other tests that fail at the same place of the program
 	// variants has the failures of the test that differ from this failure only in their verdict.Operations.
 	variants []*foundFailure
@@ -80,8 +80,8 @@ func (f *foundFailure) add(test run.Test, found explore.Found, report explore.Re
 	f.Found, f.scenario, f.runs = found, report.Scenario, report.Runs
 }
 
-// distinct returns each new failure once, in the order of a report. Tests share a failure if it has the same
-// identity and lies outside of test files. The runs with a known failure are only added to its finding.
+// distinct returns each new failure once, the most severe first. Tests share a failure if it has the same identity and
+// lies outside of test files. The runs with a known failure are only added to its finding.
 func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 	byPlace := map[failureID]*foundFailure{}
 	for _, report := range reports {
@@ -149,7 +149,7 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 	r.repeatable(reports)
 	found := r.distinct(reports)
 	for _, k := range r.replayer.known {
-		if k.finding.OnlyInSearch { // The finding of a replay is described already.
+		if k.finding.OnlyInSearch { // A failure that its replay has shown is described already.
 			r.env.warn(r.env.Suite.Describe(&k.finding))
 		}
 		if k.seen != nil {
@@ -189,8 +189,8 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 // notShrunk begins the remark on a failure that is shown as it was found.
 const notShrunk = "not shrunk to the delays that matter: "
 
-// reuseGrace is how far the time for shrinking may be exceeded while failures still get the cheap attempt of
-// explain.Explainer.Reuse.
+// reuseGrace is how far the time for shrinking may be exceeded while failures are still passed to
+// explain.Explainer.Reuse, which cheaply tries the delays that explain earlier failures.
 const reuseGrace = 15 * time.Second
 
 // testFor returns the test with the settings for reducing a failure.
@@ -202,8 +202,8 @@ func (r *reducer) testFor(found *foundFailure) run.Test {
 	return r.env.forFailure(test, cause)
 }
 
-// report reduces a failure within a time, writes its file and tries it with plain go test. It first tries some delays
-// that explain earlier failures, and adds the delay of this failure to reducer.delays.
+// report reduces a failure within the time limit, writes its file and tries it with plain go test. It first tries the
+// delays in earlier, which explain earlier failures, and adds the delay of this failure to reducer.delays.
 func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []overlay.Taken) explain.Finding {
 	test, cause := r.testFor(found), found.Outcome.Failure
 	f := findingOf(test, cause, nil)
@@ -272,7 +272,8 @@ func (r *reducer) withoutFile(f explain.Finding, test run.Test, found explore.Fo
 	return f
 }
 
-// keep writes the files of a finding. It measures the rates of a reduced failure within a time.
+// keep writes the files of a finding. For a reduced failure, it also measures within the time limit how often the
+// failure occurs.
 func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation, reduced bool, limit time.Duration) {
 	stored := r.env.identifying(test, e.Cause)
 	stored.Rate, stored.Busy, stored.Lines = settings.Rate{Failed: f.Times, Runs: f.Runs}, r.env.Busy, linesOf(e, *f)
@@ -308,7 +309,7 @@ func (e *env) identifying(test run.Test, cause *explore.Failure) settings.Config
 	return settings.Config{Tags: e.Tags, Short: e.Short, Args: args, Places: places, WholeMessage: true}
 }
 
-// shrink reduces a failure within a time.
+// shrink reduces a failure within the time limit.
 func (r *reducer) shrink(
 	x explain.Explainer, test run.Test, found *foundFailure, limit time.Duration,
 ) (explain.Explanation, error) {
@@ -354,7 +355,7 @@ func (r *reducer) whyNotReduced(test run.Test) string {
 // confirmProgram writes the failure of a program that ops.Check has generated as a plain Go test. If that test does not
 // fail, the failure is confirmed with sleeps, like the failure of any other test.
 func (r *reducer) confirmProgram(f *explain.Finding, e explain.Explanation) {
-	// Generated tests must run confined, but Confirm would start an unconfined process.
+	// The tests that --types generates must run in a sandbox, but Confirm would start a process outside of it.
 	isConfined := r.env.traits.Generator != nil
 	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) || isConfined {
 		return
@@ -398,8 +399,9 @@ func findingOf(test run.Test, cause *explore.Failure, choices explore.Choices) e
 	return f
 }
 
-// describe adds the narrative of a run to its finding. Statements take virtual time, so timers always fire while a
-// goroutine is overtaken at a database. An anomaly therefore has the kind Timing only if it needs a long delay.
+// describe adds the narrative of a run to its finding. Database statements take virtual time, so timers always fire
+// while a goroutine is overtaken at a database. A database anomaly, such as a lost update, therefore has the kind
+// Timing only if it needs a long delay.
 func describe(f *explain.Finding, a narrative.Narrative, choices explore.Choices) {
 	f.Describe(a)
 	nameNeighbors(f, a.Run.Records)

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// write writes the failure file of a finding, and the files beside it.
+// write writes the failure file of a finding, and the files beside it. stored has the settings to save in the file.
 func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settings.Config) {
 	if p := e.Test.Package; settings.Read(e.File.Config).Races == "" { // A group of windtunnel races has no test files.
 		stored.TestFiles = evidence.TestFilesIn(p.Module, p.Folder)
@@ -27,7 +27,9 @@ func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settin
 	}
 	file := e.File
 	file.Config = stored.AddTo(file.Config)
-	if file.Failure.Invariant { // Other messages identify their failures, and have lost the secrets that all runs know.
+	// Hide secrets only in the message of an invariant. Any other message identifies its failure, so it must not change
+	// here; the secrets that all runs know have already been removed from it.
+	if file.Failure.Invariant {
 		file.Failure.Message = f.Secrets.Hide(file.Failure.Message)
 	}
 	folder := cmp.Or(r.env.Folder, e.Test.Package.FailureFolder(WorkingFolder()))

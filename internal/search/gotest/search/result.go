@@ -24,9 +24,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Result is a whole search.
+// Result is the result of a whole search.
 type Result struct {
-	Base     uint64
+	Base     uint64        // the base seed
 	Took     time.Duration // The search took this long, without the build and the reports.
 	Tests    []Searchable
 	Findings []explain.Finding
@@ -36,15 +36,15 @@ type Result struct {
 	Problems  []error // Problems has errors that fail the search, such as a file that could not be replayed.
 	// Assertions has the assertions of the programs, and the checks of clusters.
 	Assertions   []assertions.Count
-	properties   []assertions.Count // Assertions without the counters of the suite, such as "nothing was checked"
-	quotesBodies bool               // Report must leave out what Traits.QuotesBodies describes.
+	properties   []assertions.Count // Assertions without the suite's own counters, such as "nothing was checked"
+	quotesBodies bool               // errors may quote response bodies, which Report must leave out
 	// Total has the counts of all searches with the same output folder; nil without a folder.
 	Total   *shards.Tally
-	Novelty planner.Novelty
-	Places  planner.PlaceCounts
-	Cover   *cover.Summary // nil if code coverage was not measured
-	Flaky   []Reproduction // set by package flaky
-	Plain   PlainRuns      // the zero value without plain runs
+	Novelty planner.Novelty     // when runs still saw something new
+	Places  planner.PlaceCounts // at how many places goroutines were held
+	Cover   *cover.Summary      // nil if code coverage was not measured
+	Flaky   []Reproduction      // set by package flaky
+	Plain   PlainRuns           // the zero value without plain runs
 	// NeighborRuns counts the runs of several tests in one process. Runs does not include them.
 	NeighborRuns int
 	// Other has the runs and the gaps (what was not checked) that belong to no single test.
@@ -63,9 +63,10 @@ type Reproduction struct {
 	Outcome Outcome  `json:"outcome"`
 	Key     string   `json:"key,omitempty"` // the key of the failure that was found
 	Tried   []string `json:"tried,omitempty"`
-	// Timeouts has the keys of failures that do not count, because they need longer delays than a busy machine has.
+	// Timeouts has the keys of failures that do not count, because they need longer delays than a busy machine causes.
 	Timeouts []string `json:"timeouts,omitempty"`
-	// LoopRuns counts the runs of plain go test. NotCounted describes the failures that the loop may have caused.
+	// LoopRuns counts the runs of a loop that repeats the test with plain go test. NotCounted describes the failures
+	// that the loop itself may have caused.
 	LoopRuns   int      `json:"loop_runs,omitempty"`
 	NotCounted []string `json:"not_counted,omitempty"`
 	// Account has the runs of the simulation and of the loop.

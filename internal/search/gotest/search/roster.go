@@ -26,21 +26,21 @@ type roster struct {
 
 	selected     map[string][]string        // the top-level tests of all shards, by package, in the order of the source
 	tests        map[string]run.Test        // the tests that can be searched, by scenario
-	examined     map[string]run.Baseline    // the baselines of these tests
-	orders       map[string]Orders          // how far the enumeration of each test has come
+	examined     map[string]run.Baseline    // the baselines of the tests that can be searched
+	orders       map[string]Orders          // how far the enumeration of each test's interleavings has come
 	enumerated   map[string][]explore.Found // the failures of each test's enumeration
-	passed       map[string]int             // see Enumerated
+	passed       map[string]int             // the random runs that have passed during each test's enumeration
 	reports      []Report                   // the reports of the tests' searches
 	tally        assertions.Tally
 	examples     account.Account // a "not checked" line for each Example and fuzz target
 	accounted    []Searchable    // the tests whose outcome is known
-	excluded     int             // see maxExcluded
-	undecided    int             // the calls of noVerdict
+	excluded     int             // the number of tests and packages that are not searched
+	undecided    int             // the number of tests without a verdict
 	unchecked    []string        // tests that could not run, and that go test skips
-	triedPlainly int             // see maxPlain
+	triedPlainly int             // the number of tests that have not passed under plain go test; see maxPlain
 	plainBuilds  explain.PlainBuilds
-	broken       []*candidate // see reportBroken
-	said         []string     // see sayOnce
+	broken       []*candidate // tests that fail in every run, and await a control run
+	said         []string     // the topics that sayOnce has printed
 }
 
 var errNoPackage = errors.New("none of these packages can be searched")
@@ -123,7 +123,8 @@ func (r *roster) unlisted(p gotest.Package, err error) {
 	r.exclude(whole)
 }
 
-// admit returns the examined tests that can be searched, and accounts for the others.
+// admit returns the tests that can be searched, among the candidates whose baselines have run, and accounts for the
+// rest.
 func (r *roster) admit(examined []*candidate) (searched []Searched) {
 	r.env.printf("%s", r.build.localhost.Notices())
 	for _, c := range examined {
@@ -145,8 +146,8 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 			continue
 		}
 		test = b.Configure(test)
-		// With Wanted, leaks count only with --leaks: go test ignores leaked goroutines, so they are not the wanted
-		// failure.
+		// Wanted is set if the search looks for a particular failure of go test. Leaks then count only with --leaks: go
+		// test ignores leaked goroutines, so they are not the wanted failure.
 		test.EndsAll = b.EndsAll && (r.env.Wanted == nil || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
 		name := test.ScenarioName()
 		r.tests[name], r.examined[name] = test, b
@@ -168,7 +169,8 @@ func withRemedy(reason string, b run.Baseline) string {
 	return reason + " (" + b.Remedy + ")"
 }
 
-// likelyCause returns what to add to the problem of a baseline in which something was refused, or nothing.
+// likelyCause returns a suffix for the description of a baseline's problem: a missing server, a refused connection, or
+// something that is not simulated. It returns "" if the baseline shows no such cause.
 func likelyCause(test run.Test, b run.Baseline) string {
 	switch outside, lacking := run.SplitNotes(b.Notes); {
 	case b.Remedy != "":
@@ -237,7 +239,8 @@ const (
 	tooSlowAdvice = ", which is all that was left for it; use a longer --for, or select it with --run"
 )
 
-// outOfTime says that tests were left out for lack of time.
+// outOfTime prints how many tests were left out for lack of time. resumes says that the next search will begin with
+// them.
 func (r *roster) outOfTime(resumes bool) {
 	tests := len(slices.DeleteFunc(slices.Clone(r.accounted), func(t Searchable) bool { return t.Reason != noTime }))
 	if tests == 0 {
@@ -332,8 +335,8 @@ func (r *roster) unexamined(c *candidate) {
 	r.accounted = append(r.accounted, test)
 }
 
-// account adds how much a test was searched to the result. The report gets the failures of its baseline and
-// its enumeration, which replace the failures of random runs.
+// account records how much a test was searched. It also adds the failures of the test's baseline and enumeration to the
+// report, where they replace equal failures of random runs.
 func (r *roster) account(report *Report, known knownFailures) {
 	baseline := r.examined[report.Scenario]
 	report.Runs += r.passed[report.Scenario]
@@ -401,7 +404,7 @@ func (r *roster) account(report *Report, known knownFailures) {
 }
 
 // addUnseeded adds the failing runs of a baseline or an enumeration, which have no seed. Each replaces the random runs
-// that it explains.
+// that have the same failure.
 func (r *Report) addUnseeded(test run.Test, unseeded []explore.Found) {
 	for _, found := range unseeded {
 		r.Runs++
@@ -430,11 +433,11 @@ func (s Searchable) describeThrottled() string {
 		"turn off the rate limiter of the service, or raise its burst", s.Throttled, s.Runs+s.Earlier)
 }
 
-// maxLeft is how many places are printed at which goroutines are left.
+// maxLeft is the most source locations of leaked goroutines that are printed.
 const maxLeft = 10
 
-// leftBehind prints the places of the goroutines that tests leave behind in every run. Unless --leaks is given, nothing
-// else reports them.
+// leftBehind prints the source locations of the goroutines that tests leave behind in every run. Unless --leaks is
+// given, nothing else reports them.
 func (r *roster) leftBehind(examined []*candidate) {
 	if r.env.Leaks || !r.env.Verbose { // See promisingFlags.
 		return

@@ -12,27 +12,27 @@ import (
 type scheduler struct {
 	env       *env
 	build     *Build
-	roster    *roster
-	splitter  *splitter
-	plain     *plainStep
-	watch     *searchWatch
+	roster    *roster      // accounts for each test: how much it was searched, or why not
+	splitter  *splitter    // divides suites into their subtests
+	plain     *plainStep   // makes the plain runs
+	watch     *searchWatch // prints and records what happens
 	known     *knownFailures
-	knowledge *Knowledge
+	knowledge *Knowledge // what this search learns from its runs
 
-	ownStarts int               // see Campaign
+	ownStarts int               // how many of a test's first seeds run package initialization anew
 	memory    map[string]Memory // what earlier searches know about each package
 	round     Round             // the zero value, except in Engine.SearchAgain
 	began     time.Time         // when Config.For began
 	built     time.Duration     // the time that had already been spent on building programs when Config.For began
 	took      time.Duration     // the time of the campaigns
 	lasted    time.Duration     // the time of searchTests, which includes the baselines
-	overtime  time.Duration     // see inOvertime
+	overtime  time.Duration     // the time that is not charged to Config.For; see inOvertime
 
 	all    []*candidate // tests and subtests
-	shared *sharing     // the campaign of the candidates that were admitted
-	pace   pace
+	shared *sharing     // the campaign of the candidates that were admitted; see admit
+	pace   pace         // how long the baselines of each package have taken
 
-	neighbors neighborhood
+	neighbors neighborhood // the results of running several tests in one process
 }
 
 // left returns how much of the time of the search is left. Building the program of a node does not count.
@@ -105,6 +105,7 @@ func (s *scheduler) finish(reports []Report) {
 	}
 }
 
+// isSettledPart reports whether c is a subtest that needs no runs, because its suite already has the wanted failure.
 func (s *scheduler) isSettledPart(c *candidate) bool { return c.part && s.watch.isSettled(c.test) }
 
 func (s *scheduler) isUntried(c *candidate) bool { return c.baseline == nil && !s.isSettledPart(c) }

@@ -41,6 +41,7 @@ func concluded(t *testing.T, baselines ...run.Baseline) (Result, error) {
 	return s.finish(s.conclude())
 }
 
+// addReport adds the report of a searched test. throttled is the number of its runs that a rate limiter has affected.
 func addReport(e *Engine, test Searched, runs, throttled int) {
 	report := explore.Report{Scenario: test.Test.ScenarioName(), Runs: runs}
 	e.roster.reports = append(e.roster.reports, Report{Report: report, Progress: Progress{Throttled: throttled}})
@@ -60,6 +61,7 @@ func TestEveryTestHasAStatus(t *testing.T) {
 	require.Equal(t, map[string]Status{
 		"TestA": WasSearched, "TestB": WasSkipped, "TestC": WasSkipped, "TestD": CouldNotRun, "TestE": HasFailed,
 	}, statuses)
+	// Hardly counts the under-explored tests, and Not the tests that were not searched.
 	require.Equal(t, Coverage{Hardly: 2, Not: 3, Skipped: 2}, result.Coverage())
 }
 
@@ -123,7 +125,7 @@ func TestGroupsCountOnlyWithRunsInWhichTheirRequestsOverlapped(t *testing.T) {
 	require.NotContains(t, out.String(), "test")
 }
 
-func TestAdviceFitsTheCause(t *testing.T) {
+func TestTheAdviceForATestFitsTheCauseOfItsProblem(t *testing.T) {
 	slow := func(notes ...string) run.Baseline {
 		return run.Baseline{Obstacle: run.TooSlow, Problem: "slow", Notes: notes}
 	}

@@ -72,7 +72,7 @@ func TestSearchWithoutResultsIsNoSuccess(t *testing.T) {
 	require.Regexp(t, "example.com/a.TestX: there are runs without a result: .*does.+not.+exist", problems.String())
 }
 
-func TestGoroutinesThatAreAlwaysLeftAreNamed(t *testing.T) {
+func TestGoroutinesThatLeakInEveryRunAreReported(t *testing.T) {
 	const place = "queue.(*Queue).run at queue.go:12"
 	for _, leaks := range []bool{false, true} {
 		var out bytes.Buffer
@@ -91,7 +91,7 @@ func TestGoroutinesThatAreAlwaysLeftAreNamed(t *testing.T) {
 }
 
 // A failure that was found by -run TestX/sub is still there when all tests are searched.
-func TestKeptFailuresOfSubtestsBelongToTheirTest(t *testing.T) {
+func TestStoredFailuresOfSubtestsBelongToTheirTest(t *testing.T) {
 	a := gotest.Package{Path: "example.com/a"}
 	all := []run.Test{{Package: a, Name: "TestX"}, {Package: a, Name: "TestY/one"}}
 	for kept, want := range map[string]string{
@@ -134,6 +134,8 @@ func TestFailuresAtTheSameProductLineAreOneFinding(t *testing.T) {
 	require.Equal(t, 10, known.finding.Runs)
 }
 
+// Confirming a failure with plain go test may overrun its part of the time. shareOf(total, spent, done, all) returns
+// the time for the next failure.
 func TestASlowConfirmationLeavesTimeToShrinkOtherFailures(t *testing.T) {
 	require.Equal(t, 15*time.Second, shareOf(40*time.Second, 10*time.Second, 2, 4))
 	require.Equal(t, 5*time.Second, shareOf(40*time.Second, time.Minute, 2, 4))

@@ -15,7 +15,8 @@ type Progress struct {
 	// Throttled is the number of runs in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled,omitempty"`
 	Unchecked int `json:"unchecked,omitempty"` // runs in which the test has skipped itself
-	// Interacts reports that run.Result.Alone was false for some run. That may depend on the run's random numbers.
+	// Interacts reports that some run had concurrent goroutines: run.Result.Alone was false. That may depend on the
+	// run's random numbers.
 	Interacts bool `json:"interacts,omitempty"`
 }
 
@@ -41,13 +42,13 @@ func (p *Progress) newness() float64 {
 // contender is a test that may get the next run.
 type contender struct {
 	Progress
-	alone  bool // the test's baseline has one schedule
+	alone  bool // the test's baseline has only one possible schedule, since no goroutine runs beside it
 	part   bool // the test is a subtest of a suite
 	rivals int  // the number of other subtests that divide one share of the time with this subtest
 	weight int  // the test's time as a multiple of a usual test's time; 0 means 1
-	capped bool // All orders of the test were run, so the field most limits its random runs.
+	capped bool // All orders of the test's database statements were run, so the field most limits its random runs.
 	most   int
-	over   bool          // the test has used its seeds, has stopped showing anything new, or is settled
+	over   bool          // the test has used its seeds, shows nothing new, or has had the wanted failure
 	took   time.Duration // A run without delays takes this long.
 	// onlyEarlier reports that all of the test's runs are from earlier searches, so that it does not count as searched
 	// yet.
@@ -56,7 +57,7 @@ type contender struct {
 	active      int // runs that have not ended
 
 	hasFailed bool // The search, the baseline or the replay of a file has shown a failure of the test.
-	yields    bool // see yieldToUntried
+	yields    bool // the test gets no runs for now; see yieldToUntried
 }
 
 // yieldToUntried withholds further runs from the tests that have failed, or that have only one schedule, while another
@@ -71,6 +72,7 @@ func yieldToUntried(tests []contender, othersWait bool) {
 	}
 }
 
+// sequential reports whether all runs of the test have had only one possible schedule.
 func (c *contender) sequential() bool { return c.alone && !c.Interacts }
 
 // finished reports whether more runs of the test would show nothing.
@@ -100,7 +102,7 @@ const (
 	subtestShares = 3
 )
 
-// divide sets the rivals of subtests, and returns each test's share of some time.
+// divide sets the rivals of subtests, and returns the length of one share of the total time.
 func divide(tests []contender, total time.Duration) time.Duration {
 	var alone, parts, others int
 	for i := range tests {
@@ -136,9 +138,9 @@ func (c *contender) need() time.Duration {
 	return max((c.Spent+c.took)/time.Duration(c.Runs+1), 1) * time.Duration(runs)
 }
 
-// maxCheapNeed is the largest need for which a test is preferred, so that it soon counts as searched. Slower tests,
-// such as clusters, share their time equally, because the first runs of a test find more failures than its twentieth
-// run.
+// maxCheapNeed is the most time that a test may still need (see contender.need) to be preferred, so that it soon counts
+// as searched. Slower tests, such as clusters, share their time equally, because the first runs of a test find more
+// failures than its twentieth run.
 const maxCheapNeed = 2 * time.Second
 
 // cheapest selects the tests with the smallest need, as many as fit into the total time. The result is true at the
@@ -205,6 +207,7 @@ func next(open []int, tests []contender, b budget) int {
 	return best
 }
 
+// earlier reports whether test a should run before test b.
 func earlier(a, b *contender) bool {
 	first, second := a.wait(), b.wait()
 	return first < second || first == second && a.took < b.took

@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A contender is a test that may get the next run of a search. Its field took is the time of a run without delays, and
+// alone says that the test has only one schedule. Progress.Once counts the runs whose order of operations was unique.
 func TestTestsThatCanRaceGetMoreRuns(t *testing.T) {
 	const ms = time.Millisecond
 	searched := func(runs, once int, spent time.Duration) Progress {
@@ -15,7 +17,7 @@ func TestTestsThatCanRaceGetMoreRuns(t *testing.T) {
 	for _, c := range []struct {
 		what  string
 		tests []contender
-		want  int
+		want  int // the index of the test that gets the next run, or -1 for none
 	}{
 		{"the fastest comes first", []contender{{took: 9 * ms}, {took: 3 * ms}, {took: 5 * ms}}, 1},
 		{"then one that has had no time", []contender{

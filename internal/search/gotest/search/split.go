@@ -40,7 +40,7 @@ type part struct {
 	*subtests.Subtest
 	suite       *divided
 	test        run.Test
-	inSuite     bool // see Searchable
+	inSuite     bool // the part passes only together with the other subtests
 	failed      bool
 	alone       account.Account                     // the failing runs of the part's baseline, if inSuite is set
 	unconfirmed map[verdict.Identity]account.Reason // the failures that the part has had only when run alone
@@ -69,7 +69,8 @@ func (d *divided) isSuite() bool {
 	return len(d.list.Subtests) >= minSubtests && d.baseline.Concurrent
 }
 
-// mayBeSuite reports whether the baseline of a test is a reason to list its subtests.
+// mayBeSuite reports whether the baseline of a test suggests that the test is a suite, so that its subtests are worth
+// listing.
 func (s *splitter) mayBeSuite(c *candidate) bool {
 	b := c.baseline
 	if s.env.WholeSuites || b == nil || !b.Divisible || b.OnlySkips || b.Obstacle == run.Skips {
@@ -121,8 +122,8 @@ func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit tim
 
 func (s *splitter) isPart(test run.Test) bool { return s.parts[test.ScenarioName()] != nil }
 
-// maxLimit returns candidate.maxLimit. A part that takes much longer than its whole suite is presumably waiting for
-// another subtest.
+// maxLimit returns the upper bound on the time limit of a test's runs, or 0 for no bound. A part that takes much longer
+// than its whole suite is presumably waiting for another subtest.
 func (s *splitter) maxLimit(test run.Test) time.Duration {
 	if p := s.parts[test.ScenarioName()]; p != nil && p.suite.healthy() {
 		return max(minLastLimit, limitGrowth*p.suite.baseline.Took)
@@ -131,7 +132,7 @@ func (s *splitter) maxLimit(test run.Test) time.Duration {
 }
 
 // owner returns the scenario under which the failures of a scenario are kept. That is the suite for a part, the last
-// member for a group, and otherwise the scenario itself.
+// test for a group of tests that run together, and otherwise the scenario itself.
 func (s *splitter) owner(scenario string) string {
 	if p := s.parts[scenario]; p != nil {
 		return p.suite.test.ScenarioName()
@@ -161,7 +162,7 @@ func (s *splitter) needsSuite(c *candidate) bool {
 	p.inSuite = unconfirmed || stopped && !p.Broken
 	if unconfirmed {
 		p.alone = account.OfAside(p.whyUnconfirmed(*b.Found), b.Failures())
-	} else if p.inSuite { // The control is the run that has listed the subtests, in which the part has passed.
+	} else if p.inSuite { // The run that has listed the subtests serves as the control run: the part passed there.
 		listed := func(account.Control) account.Outcome { return account.Gone }
 		p.alone = account.OfAside(account.Decide(account.Facts{Alone: true}, listed), b.Failures())
 	}
@@ -188,7 +189,7 @@ func (s *splitter) judge(test run.Test, found explore.Found) ruling {
 		return isNew
 	case s.known.find(s.owner(scenario), cause) != nil:
 		p.failed = true
-		return isNew // The reducer adds these runs to the count of the known failure.
+		return isNew // The caller adds these runs to the count of the known failure.
 	case s.causes[id] == "" && p.unconfirmed[id.Identity] == "":
 		inSuite := func(account.Control) account.Outcome { return s.tryInSuite(p, test, found) }
 		if reason := account.Decide(account.Facts{Alone: true}, inSuite); reason != "" {
@@ -232,7 +233,7 @@ func (s *splitter) filter(test run.Test, report explore.Report) explore.Report {
 	return report
 }
 
-// nest moves the parts among accounted tests into their suites.
+// nest takes the results of all tests, and moves the result of each part into the Subtests of its suite.
 func (s *splitter) nest(accounted []Searchable) (tests []Searchable) {
 	byScenario := map[string]Searchable{}
 	for _, t := range accounted {

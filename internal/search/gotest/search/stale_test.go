@@ -11,7 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 )
 
-func TestATestIsRemovedOnlyIfThatIsCertain(t *testing.T) {
+// isRemoved reports whether the test of a failure file has been deleted. A test that was not selected, or whose package
+// does not build, may still exist.
+func TestATestCountsAsDeletedOnlyIfThatIsCertain(t *testing.T) {
 	module := t.TempDir()
 	for _, file := range []string{"root_test.go", "unselected/a_test.go", "untested/a.go"} {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(module, file)), 0o700))
@@ -30,7 +32,7 @@ func TestATestIsRemovedOnlyIfThatIsCertain(t *testing.T) {
 	}
 }
 
-func TestVerifyGetsOnlyFlagsThatItHas(t *testing.T) {
+func TestTheSuggestedVerifyCommandOmitsUnsupportedFlags(t *testing.T) {
 	config := Config{Tags: "db", Race: true, With: run.With{Servers: []string{"postgres"}, Setup: "make db"}}
 	require.Equal(t, "windtunnel verify a.json --tags=db --with=postgres --setup='make db'",
 		config.VerifyCommand("a.json"))

@@ -13,13 +13,14 @@ import (
 // server. The runs stay the same.
 const runServerVariable = "WINDTUNNEL_RUN_SERVER"
 
-// From this CPU time on, a search mentions the cost of repeated starts. A start is package initialization and TestMain.
+// A start is the package initialization and TestMain of a test binary. A search mentions the cost of repeated starts if
+// their CPU time reaches both of these thresholds.
 const (
-	costlyStart  = 100 * time.Millisecond
-	costlyStarts = time.Second
+	costlyStart  = 100 * time.Millisecond // for one start
+	costlyStarts = time.Second            // for all starts together
 )
 
-// runServers returns run.Test.RunServers.
+// runServers returns the pool of run servers for run.Test.RunServers, or nil if they are turned off.
 func (b *Build) runServers() *runserver.Pool {
 	if os.Getenv(runServerVariable) == "off" {
 		return nil

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// needsOwnBuild reports whether a file contains a generated test that this search has not built.
+// needsOwnBuild reports whether a failure file contains a test that --types has generated, and that this search has not
+// built.
 func (e *env) needsOwnBuild(all []run.Test, kept findings.Kept) bool {
 	source := settings.Read(kept.File.Config).TypeTest
 	test, _, ok := testOfKept(all, kept.File.Scenario)
@@ -45,7 +46,7 @@ func (p *replayer) replayStored(packages []gotest.Package, own, selected []run.T
 			// The shard that searches a test must know its failures. The other files are divided among the shards.
 			_, _, isOwn := testOfKept(own, k.File.Scenario)
 			_, _, isSelected := testOfKept(selected, k.File.Scenario)
-			isShared := slices.ContainsFunc(shards.Share(p.env.Shard, all),
+			isShared := slices.ContainsFunc(shards.Share(p.env.Shard, all), // the file is in this shard's share
 				func(other findings.Kept) bool { return other.Path == k.Path })
 			if p.env.ctx.Err() == nil && (isOwn || !isSelected && (isShared || folder == p.env.Folder)) {
 				p.replayInOwnBuild(k, accepted[k.Path])
@@ -54,7 +55,8 @@ func (p *replayer) replayStored(packages []gotest.Package, own, selected []run.T
 	}
 }
 
-// replayInOwnBuild builds the test that a file contains, and replays the file as replayOne does.
+// replayInOwnBuild builds the test that a failure file contains, and replays the file as replayOne does. accepted is
+// the user's reason for accepting the failure, or empty.
 func (p *replayer) replayInOwnBuild(kept findings.Kept, accepted string) {
 	c := p.env.Config
 	e := newEngine(p.env.ctx, Config{
@@ -66,7 +68,8 @@ func (p *replayer) replayInOwnBuild(kept findings.Kept, accepted string) {
 	p.replayIn(e, "its generated test", kept, accepted)
 }
 
-// replayIn replays a file with the build of another engine. noun stands for its test in a message.
+// replayIn replays a failure file with the build of another engine. noun is what an error message calls the file's
+// test.
 func (p *replayer) replayIn(e *Engine, noun string, kept findings.Kept, accepted string) {
 	test, err := e.testOf(kept.File)
 	if err != nil {
@@ -79,7 +82,7 @@ func (p *replayer) replayIn(e *Engine, noun string, kept findings.Kept, accepted
 		unaccepted: map[string][]explore.Found{},
 	}
 	own.replayOne(test, scenario, kept, accepted)
-	if len(own.unaccepted) > 0 { // No search of this test will report that other failure.
+	if len(own.unaccepted) > 0 { // The accepted file now shows another failure, which no search will report.
 		own.replayOne(test, scenario, kept, "")
 	}
 	p.known, p.aside, p.omitted = own.known, p.aside.Plus(own.aside), p.omitted.Plus(own.omitted)

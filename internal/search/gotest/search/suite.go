@@ -18,7 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A Suite is a kind of test: GoTests, or the groups of package races.
+// A Suite is a kind of test that the engine can search: ordinary Go tests (GoTests), or the groups of concurrent
+// requests of package races.
 type Suite interface {
 	run.Harness
 	Traits() Traits
@@ -28,7 +29,8 @@ type Suite interface {
 	Open(ctx context.Context, b *Build, file explore.File) error
 	// Arguments returns the arguments of the command that searches packages. Each flag in flags has a space before it.
 	Arguments(packages, flags string) string
-	// Enumerate runs the systematic search of those tests that have one, before they are examined.
+	// Enumerate tries the interleavings of tests systematically, if the suite supports that. It runs before their
+	// baselines.
 	Enumerate(ctx context.Context, tests []run.Test, e Enumeration)
 	// IsEnumerated reports whether Enumerate has made the choices of a run. Such choices need no shrinking.
 	IsEnumerated(choices explore.Choices) bool
@@ -41,25 +43,26 @@ type Suite interface {
 	Summarize(reports []explore.Report, counts []assertions.Count) (string, []assertions.Count)
 }
 
-// Traits are all that the engine knows about the kind of its tests. It reads them once.
+// Traits are all that the engine knows about the kind of its tests. The engine reads them once.
 type Traits struct {
 	Command, Noun string                           // the subcommand, and its word for a test
 	Narrow        string                           // advice on how to search fewer tests
 	Name          func(Searchable) string          // the name of a test in messages
 	Skipped       func(tests, subtests int) string // the heading above the skipped tests
-	Unjudged      func(test string) string         // see Orders.Unjudged; may be nil
-	// Accounts returns for each test what was not checked, and the runs that no Enumerated has reported. It may be nil.
+	Unjudged      func(test string) string         // why a run of a test could not be judged; may be nil
+	// Accounts returns for each test what was not checked, and the runs that Enumerate has not reported. It may be nil.
 	Accounts func([]Searchable) []account.Account
-	// Unsent returns the selected tests that Build has planned, and that List does not return. It may be nil.
+	// Unsent returns the selected tests that Build has planned but left out, such as groups of requests that are never
+	// sent. List does not return them. Unsent may be nil.
 	Unsent func() []Searchable
 	// Caveat returns what the verdict of a search without failures must add, or "". It may be nil.
 	Caveat func() string
 
-	MinLimit       time.Duration // the shortest limit of a first run, if that much time is left
-	Ordered        bool          // tests are examined in the order of their list, not in a random one
+	MinLimit       time.Duration // the lower bound on a first run's time limit, if that much is left
+	Ordered        bool          // baselines run in the order of the list, not in random order
 	ShowsFirstRuns bool          // the progress of first runs is printed, in place of how many tests repeat
 	AreGoTests     bool          // go test could run them, but would skip those with a cluster
-	SuggestsFlags  bool          // a search that finds nothing names the flags that it lacks
+	SuggestsFlags  bool          // a search that finds nothing suggests flags that were not given
 	QuotesBodies   bool          // errors and the reasons for skipped tests may quote a response after a colon
 	HasGroups      bool          // neighboring tests also run in one process
 
@@ -85,11 +88,11 @@ type Generator interface {
 	Advice(t run.Test) string
 	// Doubt returns why a failure of a test may be no bug, or "".
 	Doubt(ctx context.Context, t run.Test, f explain.Finding) account.Reason
-	// WritePlain replaces plaintest.Write.
+	// WritePlain writes a plain Go test that reproduces a finding. It is called in place of plaintest.Write.
 	WritePlain(t run.Test, f plaintest.Finding) (plaintest.Source, error)
 }
 
-// GroupPrefix begins the scenarios of package races, as in "races:journey.pay,pay". No import path has a colon.
+// GroupPrefix begins the scenario names of package races, as in "races:journey.pay,pay". No import path has a colon.
 const GroupPrefix = "races:"
 
 // TestOf splits the name of a scenario, such as "example.com/a.TestX/sub", into the package and the name of its test.
@@ -97,7 +100,7 @@ func TestOf(scenario string) (path, name string, ok bool) {
 	if path, name, ok = strings.Cut(scenario, "."); ok && strings.HasPrefix(path, GroupPrefix) {
 		return path, name, true
 	}
-	for _, prefix := range []string{"Test", "Example", "Fuzz"} { // Only the plain run has the last two.
+	for _, prefix := range []string{"Test", "Example", "Fuzz"} { // Examples and fuzz targets occur only in plain runs.
 		if path, name, ok = strings.Cut(scenario, "."+prefix); ok {
 			return path, prefix + name, true
 		}

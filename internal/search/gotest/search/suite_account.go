@@ -18,7 +18,8 @@ func (r *roster) addSuiteAccounts() {
 	r.addUnsent()
 	for i, more := range r.env.traits.Accounts(r.accounted) {
 		t := &r.accounted[i]
-		if passed := r.passed[t.Name()]; t.Runs == 0 { // The baseline has excluded an enumerated group.
+		// The test was excluded after its baseline, but the enumeration of its orders has made runs.
+		if passed := r.passed[t.Name()]; t.Runs == 0 {
 			more = more.Plus(account.Account{Started: passed, Passed: passed})
 		}
 		t.Account, t.Orders.Passed = t.Account.Plus(more), more.Passed
@@ -62,7 +63,7 @@ func (r *roster) addUnsent() {
 	}
 }
 
-// caveat returns the end of the last line of a search without failures.
+// caveat returns the reservation that the suite adds to the last line of a search without failures, or "".
 func (e *env) caveat() string {
 	if e.traits.Caveat == nil || e.traits.Caveat() == "" {
 		return ""

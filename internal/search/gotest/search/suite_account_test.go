@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
+// A search of a service passes only if at least one group of requests had runs that could show a race. In the first
+// group, neverMet, the requests never overlapped, so the verdict depends on the other group.
 func TestGroupsPassOnlyIfOneCouldShowARace(t *testing.T) {
 	passed := account.Account{Started: 2, Passed: 2}
 	neverMet := Searchable{Runs: 2, Account: passed, Orders: Orders{NeverMet: true}}
@@ -38,7 +40,8 @@ func TestMoreSeedsAreAdvisedOnlyIfTheyHelp(t *testing.T) {
 	}
 }
 
-func TestARefusedConnectionOfAServiceNeedsAStandIn(t *testing.T) {
+// When a service is refused a connection to the outside, the advice is to simulate its peer with --node.
+func TestARefusedConnectionOfAServiceSuggestsTheNodeFlag(t *testing.T) {
 	service := run.Test{Traits: run.Traits{IsService: true}}
 	cause := likelyCause(service, run.Baseline{Notes: []string{"refused look-up of a.invalid"}})
 	require.Contains(t, cause, "--node")

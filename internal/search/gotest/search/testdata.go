@@ -39,8 +39,8 @@ func (r *roster) checkTestdata(untouched []gotest.Package) {
 	}
 }
 
-// brokenReader returns a test of a package that lists testdata, and that passed without delays before the failure files
-// were written but fails now.
+// brokenReader returns a test of a package that lists the folder testdata, and that passed without delays before the
+// failure files were written but fails now. It returns "" if there is none.
 func (r *roster) brokenReader(p gotest.Package) (scenario string) {
 	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
 		test, b := r.tests[name], r.examined[name]

@@ -19,12 +19,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// timedSuite has concurrent tests whose runs take virtual time.
+// timedSuite is a fake suite of tests that use goroutines. Each run of a test takes a fixed amount of virtual time.
 type timedSuite struct {
 	singleTests
-	took   map[string]time.Duration
-	maxFor time.Duration
-	each   func(run.Test, overlay.Run, *run.Result) // may be nil
+	took   map[string]time.Duration                 // the duration of one run, by test name
+	maxFor time.Duration                            // see Config.MaxFor
+	each   func(run.Test, overlay.Run, *run.Result) // may change the result of each run; may be nil
 }
 
 func (s timedSuite) Start(_ context.Context, t run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {
@@ -38,8 +38,8 @@ func (s timedSuite) Start(_ context.Context, t run.Test, p overlay.Run, _ run.Op
 	return r, nil
 }
 
-// search searches Test0, Test1 and so on, on one core. took has the durations of each test's runs. It also returns the
-// progress output.
+// search searches Test0, Test1 and so on, on one core. The lists in took are concatenated, and give the duration of one
+// run of each test. search also returns the progress output.
 func (s timedSuite) search(t *testing.T, limit time.Duration, took ...[]time.Duration) (e *Engine, progress string) {
 	p, printed := gotest.Package{Path: "example.com/a", Folder: t.TempDir()}, &strings.Builder{}
 	s.took = map[string]time.Duration{}
@@ -59,11 +59,12 @@ func (s timedSuite) search(t *testing.T, limit time.Duration, took ...[]time.Dur
 	return e, printed.String()
 }
 
+// testsOf returns the run durations of n equally fast tests.
 func testsOf(n int, took time.Duration) []time.Duration {
 	return slices.Repeat([]time.Duration{took}, n)
 }
 
-// countWithRuns returns how many tests have had at least some runs.
+// countWithRuns returns how many tests have had at least the given number of runs.
 func countWithRuns(e *Engine, runs int) int {
 	return len(slices.DeleteFunc(slices.Clone(e.roster.reports), func(r Report) bool { return r.Runs < runs }))
 }
@@ -116,6 +117,7 @@ func TestFirstFailureComesBeforeMostBaselines(t *testing.T) {
 	}
 }
 
+// When the time of the search is up, a test that always fails is not also built and tried with plain go test.
 func TestNoPlainBuildTakesTheTimeOfTheSearch(t *testing.T) {
 	s := timedSuite{each: func(_ run.Test, _ overlay.Run, r *run.Result) {
 		r.Passed, r.Records.Dump = false, "panic: no"
@@ -127,7 +129,9 @@ func TestNoPlainBuildTakesTheTimeOfTheSearch(t *testing.T) {
 
 func TestFailedAndSequentialTestsWaitUntilAllHaveHadARun(t *testing.T) {
 	for _, isSequential := range []bool{true, false} {
-		seeds, begunBefore := map[string][]uint64{}, 0 // the seeds of each test's baseline and runs
+		// Seeds has the delay seeds that each test has run with. begunBefore is the number of tests that had begun when
+		// one of the first ten tests, which are sequential or fail, got its third seed.
+		seeds, begunBefore := map[string][]uint64{}, 0
 		s := timedSuite{each: func(test run.Test, p overlay.Run, r *run.Result) {
 			if !slices.Contains(seeds[test.Name], p.DelaySeed) {
 				seeds[test.Name] = append(seeds[test.Name], p.DelaySeed)

@@ -37,7 +37,8 @@ func (all sampledFailures) of(p gotest.Package, f *explore.Failure) verdict.Samp
 	return own.With(p, all[failureID{p.Path, verdict.IdentityOf(p, f)}]...)
 }
 
-// describeValues adds its samples to a finding that is not accepted, and says if only its values are new.
+// describeValues adds its samples to a finding that is not accepted. If an accepted failure differs from the finding
+// only in the values of its message, it notes that in the finding.
 func (r *reducer) describeValues(f *explain.Finding) {
 	scenario := f.Package + "." + f.Test
 	at := slices.IndexFunc(r.build.Packages, func(p gotest.Package) bool { return p.Path == f.Package })
@@ -63,16 +64,16 @@ type Measured struct {
 // measureFor limits each campaign of measureValues.
 const measureFor = 10 * time.Second
 
-// measureValues adds to the samples of a file the messages of further runs with the failure that its replay has had.
-// Aimed runs reproduce even a rare failure, each with other random numbers, and the runs of a new search reach it in
-// other ways.
+// measureValues finds out which values vary in the message of a failure file. It searches for further runs with the
+// failure that the file's replay has had, and adds their messages to the file's samples. Aimed runs reproduce even a
+// rare failure, each with other random numbers, and the runs of a new search reach it in other ways.
 func (e *Engine) measureValues(
 	test run.Test, file explore.File, replayed *explore.Failure, seen verdict.Samples,
 ) Measured {
 	p, config, m := test.Package, settings.Read(file.Config), Measured{Failed: 1}
 	stored := run.StoredIn(p, file)
 	m.Samples = verdict.Samples{}.With(p, verdict.SampleOf(stored.Failure))
-	// A file with OnlyFirstLines also covers messages with other words, whose values do not compare.
+	// A file with OnlyFirstLines also covers messages with other words, so their values cannot be compared.
 	if len(m.Samples) == 0 || stored.OnlyFirstLines || !e.env.traits.AreGoTests {
 		return Measured{}
 	}

@@ -30,7 +30,8 @@ func (r *reducer) swappedIn(all []*foundFailure, scenario string, cause *explore
 	return nil
 }
 
-// addSwapped adds the runs in which the accesses of the data race are swapped.
+// addSwapped adds the runs that have found the same data race with its two accesses in the other order. If they belong
+// to another test, it only notes that test's name.
 func (f *foundFailure) addSwapped(test run.Test, found explore.Found, report explore.Report) {
 	if report.Scenario == f.scenario {
 		f.Times += found.Times

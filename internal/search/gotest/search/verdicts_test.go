@@ -29,9 +29,9 @@ import (
 type scripted struct {
 	singleTests
 	folder string
-	takes  time.Duration // how long an ordinary process takes
-	names  []string
-	broken []gotest.Package
+	takes  time.Duration       // how long an ordinary process takes
+	names  []string            // the names of the tests
+	broken []gotest.Package    // packages whose tests cannot be listed
 	mu     sync.Mutex          // guards ends
 	ends   map[string][]string // for each test, how its next processes end; the last entry repeats
 }
@@ -83,6 +83,7 @@ func (s *scripted) List(_ context.Context, t run.Test, _ string) ([]string, erro
 	return s.names, nil
 }
 
+// Start pretends to run a process of a test. The next word in the test's script says how the process ends.
 func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {
 	s.mu.Lock()
 	end := s.ends[t.Name][0]
@@ -97,18 +98,18 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 	switch end {
 	case "pass":
 		r.Passed = true
-	case "other", "leak", "idle": // An idle goroutine ends when its timer fires.
+	case "other", "leak", "idle": // "other" passes with another trace. "idle" leaves a goroutine that a timer ends.
 		r.Passed, r.Hash = true, 1
 		if end == "leak" || end == "idle" && !p.AwaitsTimers {
 			r.Left, r.Records.Entries = 1, append(r.Records.Entries, records.Entry{Kind: records.Left, Text: "stack"})
 		}
-	case "slow", "sleep":
+	case "slow", "sleep": // Both pass after 90 s. Only "slow" uses the CPU meanwhile.
 		r.Passed, takes = true, 3*time.Minute/2
-	case "spin", "block":
+	case "spin", "block": // Neither ends. Only "spin" uses the CPU.
 		takes = 24 * time.Hour
 	case "child+spin":
 		takes, r.Records.Uses = 24*time.Hour, shm.UsesProcess
-	case "poll":
+	case "poll": // The run never ends, although its virtual time advances.
 		takes, r.Virtual = 24*time.Hour, time.Hour
 	case "error+spin":
 		takes, r.Records.Entries = 24*time.Hour, []records.Entry{{Kind: records.Failed, Name: t.Name}}
@@ -129,9 +130,9 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 		r.Records.Entries = []records.Entry{{Kind: records.Failed, Name: t.Name}, {Kind: records.EndedFailed}}
 	case "refused":
 		r.Records.Dump, r.Notes = "panic: no", []string{"refused tcp 192.0.2.1:80"}
-	case "lacking":
+	case "lacking": // The run crashes after it has used something that is not simulated.
 		r.Records.Dump, r.Notes = "panic: no", []string{shm.NotSimulated + "epoll"}
-	case "litter":
+	case "litter": // The run crashes, and leaves a file in the folder of its package.
 		r.Records.Dump = "panic: no"
 		if err := os.WriteFile(filepath.Join(s.folder, "state"), nil, 0o600); err != nil {
 			return run.Result{}, err
@@ -163,6 +164,7 @@ func (g generatedTests) Traits() Traits {
 	return traits
 }
 
+// advising is a Generator that gives the same advice for every test.
 type advising struct{ Generator }
 
 func (advising) Untested() []Searchable { return nil }
@@ -171,8 +173,8 @@ func (advising) Advice(run.Test) string { return "edit it" }
 var verdictLine = regexp.MustCompile(
 	`(?m)^(set aside:|not checked:|--- |no failures|no verdict|cannot tell|nothing was).*\n`)
 
-// The scripts give the processes of each test in their order. A test's first two processes are its baseline, and the
-// first run of its search takes two processes.
+// Each case is a script (see scriptOf), which says how the processes of each test end, in order. A test's first two
+// processes are its baseline, and the first run of its search takes two processes.
 func TestVerdicts(t *testing.T) {
 	datadriven.RunTest(t, "testdata/verdicts.txt", func(t *testing.T, d *datadriven.TestData) string {
 		var out strings.Builder

@@ -28,13 +28,14 @@ type searchWatch struct {
 	failing  failingRuns
 	samples  sampledFailures
 
-	started, printed time.Time
+	started, printed time.Time // when the search has started, and when its progress was last printed
 	runs, failed     int
-	noticed          map[string]bool // by package and key, because many tests may fail in one place
-	mu               sync.Mutex      // serializes sawBaseline
-	baselines        int
-	latest           atomic.Pointer[string] // names the latest new failure
-	settled          sync.Map               // the scenarios that have had a wanted failure
+	// The failures that were announced, by package and key: many tests may fail at one line.
+	noticed   map[string]bool
+	mu        sync.Mutex             // serializes sawBaseline
+	baselines int                    // the number of tests whose baseline has ended
+	latest    atomic.Pointer[string] // names the latest new failure
+	settled   sync.Map               // the scenarios whose search has ended; see settle
 }
 
 // progress reports the state of the search, unless it has just done so.
@@ -67,7 +68,8 @@ func (w *searchWatch) sawBaseline(test run.Test, b run.Baseline) {
 	}
 }
 
-// recordBaseline records and prints the failure that an admitted test has without delays, if it has one.
+// recordBaseline records and prints the failure, if any, that a test of the campaign has had in its runs without
+// delays.
 func (w *searchWatch) recordBaseline(c *candidate) {
 	if found, name := c.baseline.Found, w.splitter.owner(c.test.ScenarioName()); found != nil {
 		w.env.Recorder.Saw(explore.Ran{Scenario: name, Outcome: found.Outcome})
@@ -142,7 +144,8 @@ func (w *searchWatch) announce(test run.Test, cause *explore.Failure, repeat str
 	}
 }
 
-// settle ends the search of a test, and of its subtests, if it has the failure that is wanted.
+// settle ends the search of a test, and of its subtests, if env.Wanted selects its failure. Wanted is set when the
+// search tries to reproduce a known flaky failure.
 func (w *searchWatch) settle(scenario string, f explain.Finding) {
 	if w.env.Wanted != nil && w.env.Wanted(f) {
 		w.settled.Store(scenario, true)
@@ -175,7 +178,7 @@ func idIn(scope string, test run.Test, f *explore.Failure) failureID {
 	return failureID{scope, test.Identity(f)}
 }
 
-// failingRuns has some runs of each failure of each scenario.
+// failingRuns keeps up to maxFailingRuns runs for each failure of each scenario.
 type failingRuns map[failureID][]run.Planned
 
 // maxFailingRuns is the number of runs that are kept of each failure. They are the runs with the fewest delays, which
@@ -189,7 +192,7 @@ func (f failingRuns) add(ran run.Planned) {
 	f[key] = runs[:min(len(runs), maxFailingRuns)]
 }
 
-// others returns the other runs with a failure.
+// others returns the kept runs that have the same failure as found, except found itself.
 func (f failingRuns) others(test run.Test, found explore.Found) []run.Planned {
 	runs := f[idIn(test.ScenarioName(), test, found.Outcome.Failure)]
 	return slices.DeleteFunc(slices.Clone(runs), func(ran run.Planned) bool {

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inodeOf identifies a file that has several hard links. It is not ok for other files.
+// inodeOf identifies a file that has several hard links. For other files, ok is false.
 func inodeOf(info fs.FileInfo) (_ inode, ok bool) {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || stat.Nlink < 2 {

@@ -14,8 +14,9 @@ import (
 // them by "../".
 const maxNeighbors = 10_000
 
-// A privateCopy is a copy of a repository, below folders with the names of the repository's ancestors. The other
-// entries of these folders are links to the user's files, so that a test can read a module that replaces another.
+// A privateCopy is a copy of a repository in which a test may change files. It lies below folders with the names of the
+// repository's ancestors. The other entries of these folders are links to the user's files, so that a test can read a
+// module that a replace directive in go.mod names.
 //
 // Unless a comment says otherwise, a path refers to the user's tree, not to the copy.
 type privateCopy struct {
@@ -65,7 +66,7 @@ func nameOf(path string) string { return filepath.Join(".", path[len(filepath.Vo
 // pathOf returns the counterpart of a path in the copy.
 func (c *privateCopy) pathOf(path string) string { return filepath.Join(c.folder, nameOf(path)) }
 
-// update compares all files with the repository, if the copy is new or the repository may have changed.
+// update makes all files of the copy equal to the repository, if the copy is new or the repository may have changed.
 func (c *privateCopy) update(ctx context.Context) error {
 	version := c.repository.version.Load()
 	if c.files == nil {

@@ -10,18 +10,18 @@ import (
 // InPlaceAdvice tells the user how to search a test that cannot run without changing the user's files.
 const InPlaceAdvice = "pass --in-place in a checkout that you can throw away"
 
-// A Writer is the code whose write was refused. The zero value says that it is not known.
+// A Writer is the code whose write to a file was refused. The zero value says that the code is not known.
 type Writer struct {
 	Line      string // such as "config.go:12"
 	IsInStart bool   // the code is called by an init function or by TestMain, and so has no testing.T
 }
 
-// A RefusedError says that a run has tried to change a file of the user, and so is no pass.
+// A RefusedError says that a run has tried to change one of the user's real files, and so does not count as a pass.
 type RefusedError struct {
 	Writer
 	path   string // as the user knows it
-	child  string // see writes.Record
-	isOf   mode   // the private folder that would replace the path, if there is one
+	child  string // the child process that has written, if any; see writes.Record
+	isOf   mode   // the kind of private folder (copy of the repository, or home folder) meant to stand in for the path
 	noCopy error  // why the run did not get that private folder
 }
 
@@ -56,7 +56,7 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("%s writes %s%s, %s; %s, or %s", who, e.path, at, where, advice, InPlaceAdvice)
 }
 
-// Refused reports whether an error has a RefusedError.
+// Refused reports whether an error wraps a RefusedError.
 func Refused(err error) bool {
 	_, ok := errors.AsType[*RefusedError](err)
 	return ok

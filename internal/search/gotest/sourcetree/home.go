@@ -40,7 +40,7 @@ func standardFolders() []string {
 type homes struct {
 	user     string            // the user's home folder; empty without one
 	replaced []string          // the folders that a private home replaces, with symbolic links resolved
-	goEnv    []string          // keeps the caches and the settings of the go command
+	goEnv    []string          // variables that keep the go command's real caches and settings
 	files    map[string]string // the settings of git, by their names in a private home
 
 	mu   sync.Mutex // guards idle
@@ -85,7 +85,7 @@ func newHomes(goEnv []string) *homes {
 // standsFor reports whether a private home replaces a path. The path must have no symbolic links.
 func (h *homes) standsFor(path string) bool { return isBelowAny(path, h.replaced) }
 
-// take returns a private home folder, without links. Return it by put.
+// take returns a private home folder, as a path without symbolic links. The caller must give it back with put.
 func (h *homes) take() (string, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -101,7 +101,7 @@ func (h *homes) take() (string, error) {
 	return folder, h.create(folder)
 }
 
-// newRunName is group.RunName as an absolute path without links.
+// newRunName returns the path for a new temporary folder (group.RunName), absolute and without symbolic links.
 func newRunName() (string, error) {
 	path, err := filepath.Abs(group.RunName())
 	return withoutLinks(path), err

@@ -2,14 +2,14 @@ package sourcetree
 
 import "github.com/windtunnel/windtunnel/internal/process/writes"
 
-// A mode is the set of special provisions that a process gets. With none, it runs in the user's repository, with the
-// user's home folder, and may change neither. Flags are added to the mode of a test, and never removed.
+// A mode says where a test process runs, and what it may write. With no flag, it runs in the user's repository, with
+// the user's home folder, and may change neither. Flags are added to the mode of a test, and never removed.
 type mode uint8
 
 const (
 	withCopy     mode = 1 << iota // a private copy of the repository
 	withHome                      // a private home folder
-	withRestarts                  // see writes.Monitor.RestartsCalls
+	withRestarts                  // restart system calls that a signal interrupts while the firewall checks them
 	inPlace                       // no limit on writes, and no other run beside it; the other flags then have no effect
 
 	private = withCopy | withHome
@@ -21,23 +21,23 @@ func (m mode) has(other mode) bool { return m&other != 0 }
 type Ending struct {
 	HasCleanedUp bool // the process has not started, or its tests have come to their end
 	HasFailed    bool
-	FailsAgain   bool // the process has failed, and another with the same settings would fail in the same way
-	Writer       Writer
+	FailsAgain   bool   // the process has failed, and another with the same settings would fail in the same way
+	Writer       Writer // the code whose write was refused, if any
 }
 
 // An outcome is all that is known of a process that has ended.
 type outcome struct {
 	Ending
 	writes.Record
-	needs   mode // the private folder that stands for Record.Refused, if there is one
+	needs   mode // the flag of the private folder that would allow the refused write (Record.Refused), or 0
 	changed mode // the private folders that the process may have changed
 }
 
-// A placement is the state of one run, which may take several processes.
+// A placement is the state of one run, which is repeated in a new process whenever it turns out to need another mode.
 type placement struct {
 	test          mode // the mode that the test is known to need
 	process       mode // the mode of the next process; it differs from test for a control run
-	allowsInPlace bool // Tree.InPlace
+	allowsInPlace bool // the user lets tests change the real files; see Tree.InPlace
 	// isMinimal says that this run has been restarted without its unused private folders, or has never had an unused
 	// one. A run is restarted in this way only once, so that next cannot alternate between modes forever.
 	isMinimal bool

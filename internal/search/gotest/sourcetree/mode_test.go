@@ -9,6 +9,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
+// A mode is a set of flags that say what a test process gets: a private copy of the repository (withCopy), a private
+// home folder (withHome), both (private), or permission to write to the user's own files (inPlace). A placement has the
+// mode that the test is known to need, and the mode of its next process. placement.next says whether the run must be
+// restarted in another process.
 func TestARunRestartsOnlyAFewTimesAndNeverInPlaceWithoutPermission(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		known := mode(rapid.IntRange(0, int(inPlace)-1).Draw(t, "known"))

@@ -20,13 +20,15 @@ import (
 type Plain struct {
 	Request
 	Outside bool // The process may reach real servers.
-	// LacksOverlay says that the binary was built without the overlay, also for the portable search.
+	// LacksOverlay says that the binary was built without any overlay, even the reduced overlay of the portable search
+	// (macOS and Windows), which guards against writes.
 	LacksOverlay  bool
 	Output        Output
-	Refused       *[]string // see sandbox.Sandbox, also for SharesNetwork
-	SharesNetwork bool
-	// Process returns each process of the run, without its Folder, Output and Sandbox. Its time limits must have passed
-	// through View.Limit.
+	Refused       *[]string // gets what the firewall has refused; may be nil
+	SharesNetwork bool      // The process gets no network namespace of its own.
+	// Process describes the process to start in a View, which has its folder and the paths that it may change. It is
+	// called again if the run is repeated. It leaves Folder, Output and Sandbox unset, and must adjust its time limits
+	// with View.Limit.
 	Process func(View) group.Test
 }
 
@@ -54,7 +56,7 @@ func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output
 		usesGuard := portable.On && v.Writes != nil
 		if usesGuard {
 			process.Env = append(process.Env, shm.ZonesVariable+"="+string(v.Zones))
-			v.Writes.LoseTrack() // A plain process has no records.
+			v.Writes.LoseTrack() // A plain process does not record which files it writes.
 		}
 		p.Output.Reset()
 		ended, err = process.Run(ctx)

@@ -4,6 +4,6 @@ package sourcetree
 
 import "path/filepath"
 
-// realPath returns the path of an existing file in the form in which the firewall, or the overlay's guard against
-// writes, sees it.
+// realPath returns the path of an existing file without symbolic links. Package firewall and the overlay's guard
+// against writes record changed files under this path.
 func realPath(path string) (string, error) { return filepath.EvalSymlinks(path) }

@@ -19,20 +19,21 @@ const (
 	maxEntries = 500_000
 )
 
-// A repository lends each of its copies to one run at a time.
+// A repository is the user's source tree. It makes private copies, in which runs may change files, and lends each copy
+// to one run at a time.
 type repository struct {
-	whole  []string // the folder of the repository, and git's folder if that lies elsewhere; without links
+	whole  []string // the repository's folder, and git's folder if that lies elsewhere; symlinks resolved
 	module string   // the folder of the module, as the go command names it
-	shared []string // see sharedFolders; without links
+	shared []string // the folders for temporary files and caches; symlinks resolved
 	// name is the folder that is copied, as the user names it, and root is the same folder with symbolic links
-	// resolved. The folder is only the module if the repository is too large. They do not change once there is a copy.
+	// resolved. If the repository is too large, that folder is just the module. Neither changes once there is a copy.
 	name, root string
 	tops       []string // the folders that are copied: whole, or only the module
 
 	version atomic.Uint64 // counts the known changes of the user's files
 
 	mu       sync.Mutex // guards the fields below
-	returned sync.Cond
+	returned sync.Cond  // signalled when a reservation ends
 	idle     []*privateCopy
 	lent     int
 	room     int   // the number of copies that may exist; -1: not measured yet

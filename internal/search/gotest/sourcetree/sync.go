@@ -17,20 +17,21 @@ import (
 // one is copied only if its attributes show a change.
 const maxRecopied = 1 << 20
 
-// copied has the attributes of a file or folder and of its copy, from the moment at which it was copied.
+// copied has the attributes of a file or folder (original) and of its copy (own), from the moment at which it was
+// copied.
 type copied struct{ original, own fs.FileInfo }
 
 // An inode identifies a file with several hard links.
 type inode struct{ device, number uint64 }
 
-// A syncer makes a copy equal to its repository.
+// A syncer makes a private copy of a repository equal to the repository again, for example after a test has changed it.
 type syncer struct {
 	*privateCopy
 	ctx     context.Context
 	changed map[string]bool     // the paths that a run has reported
 	routes  map[string][]string // for each folder, the entries that lead to these paths
 
-	discarded string           // the first file that differed from what was copied
+	discarded string           // the first file whose copy was changed, and whose changes were discarded
 	names     map[inode]string // for each file with several hard links, one name whose copy is up to date
 }
 

@@ -15,23 +15,24 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 )
 
-// A Tree decides where the runs of a command take place. The zero value is ready, and safe for concurrent use. Close
-// it after use.
+// A Tree protects the user's files from the tests of a search. It decides where each run takes place: in the user's
+// repository with writes refused, in a private copy, or in place, where it may change the user's files. The zero value
+// is ready, and safe for concurrent use. Close it after use.
 type Tree struct {
 	InPlace bool        // Tests that write may change the user's files.
 	Warn    func(error) // called once if the limits on writes cannot be enforced; may be nil
 
-	running sync.RWMutex // A run in place holds it for writing, and all others for reading.
+	running sync.RWMutex // A run in place holds it for writing, and every other run for reading.
 	warning sync.Once
 
 	mu           sync.Mutex // guards the fields below, and the fields of each suite that say so
-	shared       []string   // see sharedFolders
-	homes        *homes
+	shared       []string   // the folders that all runs may change; see sharedFolders
+	homes        *homes     // lends private home folders to runs
 	packages     map[string]*suite
 	repositories map[string]*repository
-	halted       error
+	halted       error  // why no further run may start; see Err
 	discarded    string // see TakeDiscarded
-	isTaken      bool
+	isTaken      bool   // TakeDiscarded has returned a path
 }
 
 // A suite is the state of the tests of one package.
@@ -39,11 +40,11 @@ type suite struct {
 	repository *repository
 	homes      *homes
 	folder     string     // of the package, without links
-	zones      shm.Zones  // the folders that runs may not change, and those that all runs share
+	zones      shm.Zones  // the folders that runs may not change, and the folders that all runs share
 	serial     sync.Mutex // held by each run once the suite is serialized
 
 	// Tree.mu guards the fields below.
-	modes        map[string]mode // by top-level test
+	modes        map[string]mode // what each top-level test needs, such as a private copy or home folder
 	isSerialized bool
 }
 
@@ -60,6 +61,7 @@ type Request struct {
 	isUnguarded bool // nothing can enforce the limits on writes for the process
 }
 
+// top returns the name of the top-level test.
 func (r Request) top() string {
 	top, _, _ := strings.Cut(r.Test, "/")
 	return top
@@ -68,7 +70,7 @@ func (r Request) top() string {
 // Run makes one run of a test by calling process. It calls process again if the run must be repeated elsewhere, such as
 // in a copy of the repository. Only the last call's result counts. A nil Tree makes one call, with no limit on writes.
 //
-// With a *RefusedError, the last process has had a refused write. Any other error means that there was no run.
+// A *RefusedError means that a write of the last process was refused. Any other error means that there was no run.
 func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context, View) Ending) error {
 	if t == nil || r.Package.Folder == "" {
 		process(ctx, View{})
@@ -191,7 +193,7 @@ func (t *Tree) open(p gotest.Package) *suite {
 	return t.packages[p.Folder]
 }
 
-// advance adds to the mode of a test, and returns the mode that it has now.
+// advance adds the flags m to the mode of a test, and returns the resulting mode.
 func (t *Tree) advance(s *suite, test string, m mode) mode {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -207,7 +209,8 @@ func (t *Tree) modeOf(p gotest.Package, test string) mode {
 	return t.advance(t.open(p), Request{Test: test}.top(), 0)
 }
 
-// RunsInPlace reports whether the runs of a test change the user's files, so that each may see what others have left.
+// RunsInPlace reports whether the runs of a test change the user's files, so that a run may see what earlier runs have
+// left.
 func (t *Tree) RunsInPlace(p gotest.Package, test string) bool { return t.modeOf(p, test).has(inPlace) }
 
 // HasPrivateHome reports whether the runs of a test get a private home folder.

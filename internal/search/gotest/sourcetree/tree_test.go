@@ -21,12 +21,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 )
 
-// fixture is a repository beside another folder, with a temporary folder of its own.
+// fixture is a Tree for a repository "m", which has the package "p", and lies beside the folder "shared". The fixture
+// also sets its own TMPDIR.
 type fixture struct {
 	*Tree
 	t    *testing.T
 	p    gotest.Package
-	home string
+	home string // the folder that has "m" and "shared"
 }
 
 func newFixture(t *testing.T) fixture {
@@ -52,7 +53,8 @@ func (f fixture) run(test string, process func(View) Ending) error {
 	})
 }
 
-// writing makes a run of a test that writes the file "a" in its package, and then calls run.
+// writing makes a run of a test that writes the file "a" in its package. That write is refused, so the Tree repeats the
+// run in a private copy or in place. The function run stands for the repeated run.
 func (f fixture) writing(run func(View) Ending) error {
 	return f.run("TestA", func(v View) Ending {
 		if v.Folder == "" && !v.IsInPlace() {
@@ -63,6 +65,7 @@ func (f fixture) writing(run func(View) Ending) error {
 	})
 }
 
+// inCopy calls run as a test's process that runs in a private copy of the repository.
 func (f fixture) inCopy(run func(View)) {
 	require.NoError(f.t, f.writing(func(v View) Ending {
 		require.NotEmpty(f.t, v.Folder)
@@ -94,7 +97,8 @@ func TestEachRunBeginsWithTheFilesOfTheRepository(t *testing.T) {
 			isListed := rapid.Bool().Draw(t, "listed")
 			draw := func() string {
 				path := filepath.Join(v.Folder, names.Draw(t, "name"))
-				if isListed { // The firewall and the guard record a path without links.
+				// The firewall and the overlay's write guard, which watch real runs, record a path without links.
+				if isListed {
 					v.Writes.Change(filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path)))
 					v.Writes.Change(withoutLinks(path))
 				} else {
@@ -185,7 +189,7 @@ func TestConcurrentRunsHaveTheirOwnCopies(t *testing.T) {
 	})
 }
 
-func TestARefusalInTheCopyNamesThePathAndTheFlag(t *testing.T) {
+func TestAWriteRefusedInTheCopyNamesThePathAndTheFlag(t *testing.T) {
 	f := newFixture(t)
 	for path, want := range map[string]string{"/m/p/a": "relative to the package", "/shared/s": "outside of its"} {
 		err := f.writing(func(v View) Ending {
@@ -213,7 +217,7 @@ func TestOnlyTheModuleOfATooLargeRepositoryIsCopiedIfItFits(t *testing.T) {
 	}
 }
 
-func TestARunInPlaceIsAloneAndIsNotCutShort(t *testing.T) {
+func TestAnInPlaceRunIsExclusiveAndIgnoresCancellation(t *testing.T) {
 	f := newFixture(t)
 	f.InPlace = true
 	ctx, cancel := context.WithCancel(t.Context())

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// A View has the folder in which a test's process runs, and the paths that it may change.
+// A View has the folder in which a test's process runs, and the paths that it may change. A process that writes files
+// may get a private copy of the user's repository, and a private home folder.
 type View struct {
 	shm.View
 	Writes *writes.Monitor // nil if the process may change any file
@@ -22,7 +23,8 @@ type View struct {
 	home, userHome string       // the private home folder, or "", and the folder that it stands for
 }
 
-// IsInPlace reports whether the process may be changing the user's files, so that it must be left to clean up.
+// IsInPlace reports whether the process may be changing the user's own files. Such a process must get the time to undo
+// its changes before it is killed.
 func (v View) IsInPlace() bool { return v.Temporary != "" }
 
 // IsPrivate reports whether the process has a private copy or a private home folder.
@@ -38,15 +40,15 @@ func (v View) Limit(usual time.Duration) time.Duration {
 	return usual
 }
 
-// copyMark stands for the folder of a copy in a text that must tell it from the repository.
+// copyMark replaces the folder of a private copy in a text that has to distinguish the copy from the user's repository.
 const copyMark = "[private copy]"
 
 // sourcePosition matches the rest of a path to a source file, in a position or in JSON.
 var sourcePosition = regexp.MustCompile(`^[^\n:]*\.go[:"]`)
 
-// UserPaths returns a text of the process with the user's paths in place of the paths of its private folders. If the
-// text also has a path of the repository itself, other than a position in its source, the paths of the copy begin with
-// copyMark. Otherwise a message that compares two such paths would show two equal paths.
+// UserPaths returns text that the process has printed, with the user's paths in place of the paths of its private
+// folders. If the text also has a path of the repository itself, other than a position in its source, the paths of the
+// copy begin with copyMark. Otherwise a message that compares two such paths would show two equal paths.
 func (v View) UserPaths(text string) string {
 	if v.home != "" {
 		text = strings.ReplaceAll(text, v.home, v.userHome)
@@ -85,7 +87,8 @@ func (v View) changedBy(record writes.Record) (changed mode) {
 	return changed
 }
 
-// take returns the view for a process of the suite. Return it by put.
+// take returns the view for a process that runs tests of the suite's package. Release the view with put. Its zones tell
+// the process what kind of folder each path belongs to; see shm.Zone.
 func (s *suite) take(ctx context.Context, m mode) (v View, err error) {
 	v.Zones, v.Writes = zoneOf(shm.ZoneStart, s.folder), &writes.Monitor{RestartsCalls: m.has(withRestarts)}
 	if m.has(inPlace) {
@@ -130,7 +133,7 @@ func (s *suite) put(ctx context.Context, v View, record writes.Record) (discarde
 	return s.repository.put(context.WithoutCancel(ctx), v.copy, record)
 }
 
-// folderFor returns the private folder that stands for a path of the user, if there is one.
+// folderFor returns which private folder would stand in for a path of the user: withCopy, withHome, or 0 for none.
 func (s *suite) folderFor(path string) mode {
 	path = filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path))
 	switch {

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 )
 
-// hasFirewall reports whether the kernel enforces the zones, which say in which folders a run may write. Otherwise the
-// guard in the overlay enforces them.
+// hasFirewall reports whether the kernel, by a seccomp filter, enforces the zones, which say in which folders a run may
+// write. Otherwise the overlay's patched standard library enforces them.
 func hasFirewall() bool { return !portable.On && firewall.Check() == nil }
 
 // usualTemporary has the folders that programs use whatever TMPDIR is.

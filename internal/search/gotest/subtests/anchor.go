@@ -10,13 +10,14 @@ import (
 // what those earlier subtests have initialized. An anchor describes a delay without these numbers: by the ancestors of
 // its goroutine, and by the call site at which it takes place.
 type anchor struct {
-	like   *goroutine
-	site   uint64 // the site of the goroutine's latest step up to the delay; 0 if there is no such step
-	nth    int    // how many earlier steps had that site
-	offset uint32 // points from that step to the delay
+	like   *goroutine // the delayed goroutine, in the run that the anchor was made from
+	site   uint64     // the site of the goroutine's latest step up to the delay; 0 if there is no such step
+	nth    int        // how many earlier steps had that site
+	offset uint32     // points from that step to the delay
 	kind   overlay.Kind
 }
 
+// goroutine is what the recorded operations (visits) of a run show about one goroutine.
 type goroutine struct {
 	id    uint32
 	depth int // 0 for the goroutine that starts the tests, 1 for the suite's goroutine
@@ -27,11 +28,12 @@ type goroutine struct {
 	origin   uint64 // the last line of the module that its parent visited before starting it; 0: none
 	latest   uint32 // the Site of its latest visit
 	order    uint64 // like path, but only by the order in which siblings start
-	children uint64
+	children uint64 // how many children have been given an order
 	steps    []step
 	sites    map[uint64]bool // set for a branch: the sites of all its goroutines
 }
 
+// step is a point of a goroutine: its number in the goroutine, and a hash of its call site.
 type step struct {
 	point uint32
 	site  uint64
@@ -125,8 +127,8 @@ func (g *goroutine) point(a anchor) (_ uint32, ok bool) {
 	return a.offset, a.site == 0
 }
 
-// resolve returns the delays that anchors stand for in this run. The rows of a table look alike, so an anchor may fit
-// several goroutines. Even attempts delay all of these goroutines, and odd attempts a random half.
+// resolve returns the delays that anchors stand for in this run. The subtests of a table-driven test look alike, so an
+// anchor may fit several goroutines. Even attempts delay all of these goroutines, and odd attempts a random half.
 func (t tree) resolve(anchors []anchor, attempt int) (delays []overlay.Delay) {
 	for _, a := range anchors {
 		matches := t.mostSimilar(a.like, attempt/2%2 == 0)

@@ -18,7 +18,7 @@ import (
 const (
 	maxAttempts   = 16 // attempts to repeat a failure in the suite, each with other random numbers
 	maxRounds     = 3  // rounds per attempt: a run may reach the code of a delay only after an earlier delay
-	minSearchRuns = 60
+	minSearchRuns = 60 // the least number of runs of a search for the failure in the suite
 	shrinkTime    = 20 * time.Second
 	attemptTime   = time.Minute // No attempt begins when the runs have used this much; see run.Result.Used.
 
@@ -28,8 +28,8 @@ const (
 )
 
 // Companions returns the selections of a suite's subtests in which the failure of one subtest is checked, the best
-// first. The first selection has all subtests that are not broken; it is left out if the suite is slow. The next has
-// only the subtest's neighbors that are not broken.
+// first. The first selection has all subtests that are not broken, that is, that have neither failed nor hung; it is
+// left out if the suite is slow. The next has only the subtest's neighbors that are not broken.
 func (l List) Companions(suite run.Test, name string, slow bool) (selections []run.Test) {
 	usable := slices.DeleteFunc(slices.Clone(l.Subtests), func(s Subtest) bool { return s.Broken && s.Name != name })
 	switch {
@@ -88,18 +88,21 @@ func TryInSuite(ctx context.Context, alone run.Test, found explore.Found, compan
 // failure is what another selection of subtests needs to repeat a failure.
 type failure struct {
 	cause      *explore.Failure
-	anchors    []anchor
+	anchors    []anchor        // the failing run's delays, in a form that also fits other selections
 	conditions explore.Choices // the failing run's choices other than delays
-	sites      map[uint32]bool // the sites that the failing run has visited
+	sites      map[uint32]bool // the call sites that the failing run has visited
 	runs       int             // the number of runs for searchIn; more if the failure was hard to find
 }
 
-// repeatIn finds out whether a test has the failure. The outcome is account.Unclear if the test is too long to trace.
+// repeatIn finds out whether a test has the failure. The outcome is account.Stands if it does, account.Gone if it does
+// not, and account.Unclear if the test is too long to trace.
 func (f failure) repeatIn(ctx context.Context, t run.Test) account.Outcome {
 	seed := choice.Choice{Kind: choice.Seed, Stream: choice.NewStream(choice.Seed, "program")}.Key()
 	for attempt, used := 0, time.Duration(0); attempt < maxAttempts && used < attemptTime; attempt++ {
 		conditions := maps.Clone(f.conditions)
-		if attempt > 0 { // A goroutine's random numbers for select and maps depend on its number, which has changed.
+		// A goroutine's random numbers for select and maps depend on the goroutine's number, which differs in this
+		// selection. So try other seeds.
+		if attempt > 0 {
 			conditions[seed] = attempt
 		}
 		choices := conditions

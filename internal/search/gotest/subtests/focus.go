@@ -15,16 +15,17 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// searchIn looks for the failure among the races that a test has during the subtest. It is needed because anchors (see
-// anchor.go) do not fit goroutines that subtests share, such as the goroutines of a server's connections: earlier
-// subtests have already used them.
+// searchIn looks for the failure in t, a test with another selection of subtests, by delays at the races that occur
+// during the failing subtest. It is the fallback for anchors (see anchor.go), which transfer the delays of the failing
+// run. Anchors do not fit goroutines that subtests share, such as the goroutines of a server's connections, because
+// earlier subtests have already used them.
 func (f failure) searchIn(ctx context.Context, t run.Test) account.Outcome {
 	g := planner.New(planner.Options{
 		LongDelays: t.LongDelays, Bursts: true, Module: t.Package.Module, Folder: t.Package.Folder,
 	})
 	for i, used := 0, time.Duration(0); i < f.runs && used < attemptTime && g.Ready(); i++ {
 		index, plan := g.Next(uint64(i))
-		if !plan.Quiet { // Random delays would mostly hit other subtests.
+		if !plan.Quiet { // The plan has random delays, which would mostly hit other subtests.
 			g.Ended(index, planner.Observation{})
 			continue
 		}
@@ -53,8 +54,8 @@ func sitesOf(visits []shm.Visit) map[uint32]bool {
 	return sites
 }
 
-// maxPeriods allows one period for the subtest, and one each for the suite's setup and teardown, which also run when
-// the subtest runs alone.
+// maxPeriods is the number of periods that focus keeps: one for the subtest, and one each for the suite's setup and
+// teardown, which also run when the subtest runs alone.
 const maxPeriods = 3
 
 // focus splits the visits (recorded operations) of a run into periods, with a new period for each goroutine that the
@@ -64,6 +65,7 @@ func focus(visits []shm.Visit, sites map[uint32]bool) (focused []shm.Visit) {
 	for _, g := range treeOf(visits) {
 		begins[g.id] = g.depth == branchDepth
 	}
+	// A period is visits[from:to]. common counts how many of the given sites it reaches.
 	type period struct{ from, to, common int }
 	periods, seen := []period{{}}, map[uint32]bool{}
 	for i, v := range visits {

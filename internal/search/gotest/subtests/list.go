@@ -23,7 +23,7 @@ type Subtest struct {
 // A List has the subtests of a suite, in the order in which they start.
 type List struct {
 	Subtests []Subtest `json:"subtests"`
-	Complete bool      `json:"complete"`
+	Complete bool      `json:"complete"` // no subtest is missing
 }
 
 // maxPattern bounds a pattern with all names of a List, in bytes. Linux allows 128 KiB in one argument.

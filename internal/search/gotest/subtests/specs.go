@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 )
 
-// ListSpecs lists the specs of a suite of Ginkgo by a dry run, which does not show whether they are broken.
+// ListSpecs lists the specs (test cases) of a Ginkgo suite. It uses a dry run, so it cannot tell which specs fail.
 func ListSpecs(ctx context.Context, suite run.Test) (l List, err error) {
 	folder, err := group.TempFolder("specs")
 	if err != nil {

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// With -test.v=test2json, package testing begins its own lines with the byte 0x16, here written as ">". Other lines are
+// the test's output.
 func TestOnlyFramingLinesNameSubtests(t *testing.T) {
 	output := strings.ReplaceAll(`>=== RUN   T
 >=== RUN   T/a
@@ -37,6 +39,7 @@ func numbered(n int) (all []Subtest) {
 	return all
 }
 
+// The -test.run pattern that selects all listed subtests must fit into one argument of a command.
 func TestListFitsIntoOneArgument(t *testing.T) {
 	l := List{Subtests: numbered(2)}
 	added, full := l.add(numbered(3))
@@ -47,6 +50,7 @@ func TestListFitsIntoOneArgument(t *testing.T) {
 	require.InDelta(t, maxPattern, len(Only(run.Test{Name: "T"}, l.Subtests...).Pattern()), 20)
 }
 
+// Companions are the subtests that run together with a failing subtest when its failure is checked.
 func TestCompanionsOfASlowSuiteAreNeighbors(t *testing.T) {
 	l, suite := List{Subtests: numbered(40)}, run.Test{Name: "T"}
 	require.Equal(t, "T", l.Companions(suite, "20", false)[0].Name)
@@ -54,14 +58,19 @@ func TestCompanionsOfASlowSuiteAreNeighbors(t *testing.T) {
 	require.Equal(t, "T/^(0|2|3|4|12|13|14|15|16|17|18|19|20|38|39)$", l.Companions(suite, "20", true)[0].Name)
 }
 
+// A delay that was found in a run of one subtest is identified by an anchor, which finds the same goroutine and
+// operation in a run of the whole suite.
 func TestDelayMovesToTheSameOperationInTheSuite(t *testing.T) {
 	var visits []shm.Visit
+	// start records that a goroutine is started by parent, and visits the given sites (lines of code).
 	start := func(parent, id uint32, sites ...uint32) {
 		visits = append(visits, shm.Visit{Goroutine: id, Access: shm.Wakes, Object: uint64(parent)})
 		for i, site := range sites {
 			visits = append(visits, shm.Visit{Goroutine: id, Point: uint32(i + 1), Site: site})
 		}
 	}
+	// Sites: once runs only in the first run, shared in every subtest, own in the failing subtest, and other in another
+	// subtest.
 	const once, shared, own, other = 1, 2, 3, 4
 	start(1, 2)
 	start(2, 10, own)

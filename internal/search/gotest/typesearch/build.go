@@ -40,7 +40,7 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 	return errors.Join(problems...)
 }
 
-// generate adds the types of a package that the flags select.
+// generate adds a generated test for each type of a package that the flags select, or records why the type has none.
 func (s *suite) generate(p *typetest.Package, c search.Config) {
 	if p.Problem != nil {
 		s.untested = append(s.untested, search.Searchable{Package: p.Path, Reason: p.Problem.Error()})

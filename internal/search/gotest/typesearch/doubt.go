@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Doubt implements search.Generator.
+// Doubt implements search.Generator. It returns why the failure of a generated test may not be a bug, or "".
 func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) account.Reason {
 	test := s.testOf(f)
 	if doubt := test.doubtOf(f); doubt != "" {
@@ -60,9 +60,10 @@ type rerun struct {
 	found program.Finding
 }
 
-// judge returns why the failure of a program is only a note, or "". isEndless says that the program has exceeded its
-// limit of steps. That counts as a livelock if a hundred sequential runs fit into quickSteps, while a few concurrent
-// runs exceed even maxSteps.
+// judge returns why the failure of a program is only a note, or "". Its control runs make the calls sequentially,
+// without the read-only calls (observers), or with Close moved or left out. isEndless says that the program has
+// exceeded its limit of scheduler steps. That counts as a livelock if a hundred sequential runs fit into quickSteps,
+// while a few concurrent runs exceed even maxSteps.
 func (c rerun) judge(test typetest.Test, p program.Program, isEndless bool) account.Reason {
 	writers, hasObservers := test.WithoutObservers(p)
 	closed, closesLate := test.ClosingFirst(p)
@@ -120,8 +121,9 @@ func (c rerun) failsSequentially() bool {
 	return err == nil && s.Problem != ""
 }
 
-// needsConcurrencyWithoutRepeats reports whether the program, with each call of Before made only once, passes
-// sequentially but still fails concurrently. Repeated calls may simply exceed the capacity of the value.
+// needsConcurrencyWithoutRepeats reports whether the program, with each setup call (Program.Before) made only once,
+// passes sequentially but still fails concurrently. Repeated calls may simply exceed the capacity of the value under
+// test.
 func (c rerun) needsConcurrencyWithoutRepeats(p program.Program) bool {
 	p.Before = slices.Clone(p.Before)
 	for i := range p.Before {

@@ -21,12 +21,15 @@ func (passing) Start(context.Context, run.Test, overlay.Run, run.Options) (run.R
 	return run.Result{Result: overlay.Result{Passed: true}}, nil
 }
 
+// A note is a failure that may follow from a wrong guess about the type, and so does not fail the search. Running out
+// of memory is a note, because earlier programs in the same process may have used the memory.
 func TestAFailureThatEarlierProgramsMayHaveCausedIsOnlyANote(t *testing.T) {
 	var f explain.Finding
 	f.OutOfMemory = true
 	require.Equal(t, account.OutOfMemory, new(suite).Doubt(t.Context(), run.Test{}, f))
 }
 
+// In the text of a program, ";" separates concurrent goroutines, and "after:" marks the calls that follow them.
 func TestOnlyAWrongResultThatNeedsAConcurrentReaderIsANote(t *testing.T) {
 	found, err := typetest.Load(t.Context(), "../typetest/testdata", nil, []string{"./evidence"})
 	require.NoError(t, err)

@@ -12,8 +12,8 @@ import (
 )
 
 // Merge implements search.Suite. It joins findings whose keys differ although they have one cause. A data race is named
-// after its second access, so one missing lock gives a key for each line that it races with. A hang has a key for each
-// configuration of its type.
+// after its second access, so one missing lock gives a key for each line that the unlocked access races with. A hang
+// gives a key for each configuration in which the type under test is constructed.
 func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
 	if s.isStored { // The caller looks for the stored failure's key, which merging could hide.
 		return all, nil
@@ -43,7 +43,8 @@ func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
 	return kept, merged
 }
 
-// rank returns a sort key that is lower for the findings that best represent other findings.
+// rank returns a sort key that is lower for the findings that best represent other findings. Known findings come first.
+// Findings with a remark, which usually says why they were not shrunk, come late, and notes come last.
 func (s *suite) rank(f explain.Finding) int {
 	const unshrunk, note = 3, 6
 	switch suspects := len(s.suspects(f)); {
@@ -60,6 +61,7 @@ func (s *suite) rank(f explain.Finding) int {
 
 func (s *suite) testOf(f explain.Finding) generated { return s.tests[testKey(f.Package, f.Test)] }
 
+// suspects returns the accesses of a data race that probably lack a lock.
 func (s *suite) suspects(f explain.Finding) []typetest.Access {
 	test := s.testOf(f)
 	if test.pkg == nil { // The test comes from a failure file, so its package was not analyzed.
@@ -68,8 +70,7 @@ func (s *suite) suspects(f explain.Finding) []typetest.Access {
 	return typetest.Suspects(test.pkg.Accesses(f.Accesses))
 }
 
-// hasSuspectsOf reports whether the data race race has all suspect accesses of other: the accesses that probably lack a
-// lock.
+// hasSuspectsOf reports whether other has suspect accesses, and all of them are also suspects of race.
 func (s *suite) hasSuspectsOf(race, other explain.Finding) bool {
 	own, wanted := s.suspects(race), s.suspects(other)
 	return len(wanted) > 0 && !slices.ContainsFunc(wanted, func(a typetest.Access) bool {
@@ -77,9 +78,8 @@ func (s *suite) hasSuspectsOf(race, other explain.Finding) bool {
 	})
 }
 
-// explains reports whether a kept finding probably has the same cause as f. A note explains only notes. A finding that
-// an accepted finding explains does not fail the search, so an accepted finding explains only races with the same
-// suspect accesses.
+// explains reports whether a kept finding probably has the same cause as f. A note explains only notes. An accepted
+// finding explains only races with the same suspect accesses, because whatever it explains does not fail the search.
 func (s *suite) explains(kept, f explain.Finding) bool {
 	switch {
 	case kept.Package != f.Package, kept.Note != "" && f.Note == "", kept.Program == nil, f.Program == nil,

@@ -33,6 +33,7 @@ func TestRacesWithOneCauseAreOneFinding(t *testing.T) {
 		return f
 	}
 	s := &suite{tests: map[string]generated{testKey("", ""): {pkg: found[0]}}}
+	// keys merges findings, and returns the keys of the findings that are kept.
 	keys := func(all ...explain.Finding) (keys []string) {
 		kept, merged := s.Merge(all)
 		require.Len(t, all, len(kept)+len(merged))
@@ -45,6 +46,7 @@ func TestRacesWithOneCauseAreOneFinding(t *testing.T) {
 	require.Equal(t, []string{first.Key}, keys(first, twin, race("shared unlocked")))
 	require.Len(t, keys(first, race("locked shared")), 2, "they share only the access that is correct")
 
+	// readBy returns a race between a locked access and a read in a closure of the generated test.
 	readBy := func(closure string) explain.Finding {
 		f := race("locked")
 		f.Accesses = append(f.Accesses, []records.Frame{{Function: "varied." + typetest.Prefix + "Store." + closure}})

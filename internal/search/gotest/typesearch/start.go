@@ -14,7 +14,9 @@ import (
 
 // These limits end a process in which a goroutine spins. Generated arguments often cause that.
 const (
-	// quickSteps is enough unless goroutines poll. In a long call, each of program.SurveySteps may cost 17 steps.
+	// quickSteps is the usual limit of scheduler steps, which is enough unless goroutines poll. A process generates
+	// programs (concurrent calls of the type under test) for program.SurveySteps steps, and long calls may take 17
+	// times as many.
 	quickSteps = 25 * program.SurveySteps
 	maxSteps   = 3 * program.GeneratedBudget
 	maxSpin    = 5 * time.Second
@@ -31,14 +33,18 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 		p.MaxSteps = quickSteps
 	}
 	p.MaxSpin = maxSpin
-	// Use no run server: it would replace the temporary folder, the only one that a confined process may write to.
+	// Use no run server: it would replace the temporary folder, which is the only folder that the sandbox of s.confine
+	// lets the process write to.
 	p.Prepare, p.Sharing.Pool = s.confine, nil
-	t.Assertions = nil                              // A confined process cannot write the log of assertions.
-	if o.Play.Test != "" || o.Play.IsSequential() { // Shrinking and control runs make up to millions of calls.
+	t.Assertions = nil // A confined process cannot write the log of assertions.
+	// Shrinking and control runs repeat earlier calls, up to millions of times, so the sandbox need not report refused
+	// writes again.
+	if o.Play.Test != "" || o.Play.IsSequential() {
 		p.Env = append(slices.Clip(p.Env), firewall.Repeats)
 	}
 	switch {
-	case o.Play.Test != "" || strings.Contains(t.Name, "/"): // Given programs get the binary that their failure needs.
+	// The run executes given programs, so it keeps the binary that their failure needs.
+	case o.Play.Test != "" || strings.Contains(t.Name, "/"):
 	case !t.Programs: // The baseline shows whether the constructor works.
 		p.Env = append(slices.Clip(p.Env), program.Work{Seeded: true, Specify: true}.Variable())
 	case p.Seed%2 == 1:

@@ -3,8 +3,8 @@
 //
 // Each package is built twice, and half of the runs have the race detector. The other runs are faster, and can compare
 // results by the real-time order of their calls. Every process is confined: it cannot start processes, or write outside
-// its temporary folder. A failure that may follow from a guess of the generator gets no verdict: it is a note, with the
-// command that writes its test as a draft.
+// its temporary folder. A failure that may follow from a guess of the generator gets no verdict: it is reported as a
+// note, with the command that writes the test into the package for the user to edit.
 //
 //simvet:outside it builds and runs programs
 package typesearch
@@ -32,10 +32,10 @@ type suite struct {
 	search.GoTests
 	launcher     confine.Launcher
 	tests        map[string]generated // by testKey
-	raceBinaries map[string]string    // by the binary without the race detector
-	untested     []search.Searchable
-	gaps         account.Account
-	isStored     bool // The suite's only test comes from a failure file.
+	raceBinaries map[string]string    // the paths of binaries built with -race, by the binary without it
+	untested     []search.Searchable  // the packages and types for which no test could be generated
+	gaps         account.Account      // what the build leaves unchecked for all tests, such as data races
+	isStored     bool                 // The suite's only test comes from a failure file.
 }
 
 // generated is the test of a type.
@@ -44,7 +44,8 @@ type generated struct {
 	pkg *typetest.Package
 }
 
-// testKey identifies a test. It ignores a program of ops.Check that the test's name may select.
+// testKey identifies a test. It ignores the subtest part of the name, which selects one sequence of calls (a program)
+// of ops.Check.
 func testKey(importPath, test string) string {
 	top, _, _ := strings.Cut(test, "/")
 	return importPath + "." + top
@@ -101,8 +102,8 @@ func (s *suite) accounts(all []search.Searchable) []account.Account {
 	return accounts
 }
 
-// draftAdvice names the command that writes a generated test into its package. The test's name may select a program of
-// ops.Check.
+// draftAdvice names the command that writes a generated test into its package. Like testKey, it ignores the subtest
+// part of the name.
 func draftAdvice(importPath, test string) string {
 	top, _, _ := strings.Cut(test, "/")
 	return "edit its test: windtunnel ops --write " + importPath + "." + strings.TrimPrefix(top, typetest.Prefix)
@@ -124,7 +125,8 @@ func (s *suite) List(ctx context.Context, t run.Test, pattern string) ([]string,
 	}), err
 }
 
-// Describe implements search.Suite. It removes the advice of Check, which is about a test that the user does not have.
+// Describe implements search.Suite. It removes the advice that ops.Check adds to a failure, which is about a test that
+// the user does not have.
 func (s *suite) Describe(f *explain.Finding) error {
 	if f.Program != nil {
 		f.Message = f.Program.Text

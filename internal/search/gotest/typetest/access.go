@@ -93,6 +93,7 @@ func (p *Package) protectionAt(f *ast.FuncDecl, at token.Pos) protection {
 	return strongest
 }
 
+// protectionAfter is the protection after a call of a lock's method. Other methods, such as Unlock, leave none.
 var protectionAfter = map[string]protection{"Lock": exclusive, "RLock": readLocked}
 
 // Suspects returns the accesses of a data race that probably lack a lock: the less protected one, or both.

@@ -15,7 +15,8 @@ const (
 	maxAttempts       = 12 // how many constructions from tests are type-checked
 )
 
-// candidate is a way to construct the subject, which is the type under test.
+// candidate is a way to construct the subject, which is the type under test. A configuration is a candidate that has
+// been chosen for a generated test.
 type candidate struct {
 	*writer
 	constructor
@@ -46,7 +47,8 @@ func (s *subject) write(name string) (tests []Test) {
 			left = byNovelty(left, next)
 		}
 	}
-	// The type may not be meant for concurrent use, so most failures would only be notes.
+	// Neither the type's comment, its tests nor its locking show that it is meant for concurrent use. Most failures
+	// would only be notes, so one test is enough.
 	if len(tests) > 0 && tests[0].promise < implied {
 		return tests[:1]
 	}
@@ -69,9 +71,10 @@ func (s *subject) write(name string) (tests []Test) {
 	return tests
 }
 
-// needsOtherTest reports whether a method requires two tests of its type, one with it and one without. A call that may
-// be a misuse, and that often fails, hides the failures of other methods. A result that varies keeps all results from
-// being compared. A method that launches a loop cannot be combined with a direct call of that loop.
+// needsOtherTest reports whether a method requires two tests of its type, one that calls it and one that does not.
+// There are three cases. A concurrent call that may be a misuse often fails, and hides the failures of other methods. A
+// result that depends on the scheduler by design keeps all results from being compared. A method that starts a loop in
+// the background cannot be combined with a direct call of that loop.
 func (m method) needsOtherTest() bool {
 	return m.launches || m.doubt != "" || m.isConcurrent() && m.does(varies)
 }
@@ -85,6 +88,7 @@ func (w *writer) omits(o operation) bool {
 		o.role == serving && slices.ContainsFunc(w.methods, func(m method) bool { return m.launches })
 }
 
+// isSmall reports whether the candidate's constructor has the literal 1 or 2, which is taken for a small size.
 func (c candidate) isSmall() bool {
 	return slices.ContainsFunc(wordsOf(c.body), func(word string) bool { return word == "1" || word == "2" })
 }
@@ -97,6 +101,7 @@ func numbered(name string, index int) string {
 	return fmt.Sprintf("%s_%d", name, index+1)
 }
 
+// offName matches the name of an option that turns something off.
 var offName = regexp.MustCompile(`^(With)?(Omit|Disable|Without|No|Skip)[A-Z]`)
 
 // candidates returns the constructions of the package's tests that can be copied.
@@ -118,8 +123,8 @@ func (s *subject) candidates() (all []candidate) {
 	return all
 }
 
-// interval is the word by which a copied constructor shows a duration, as in time.Second.
-// Without a duration, a value often has no background work.
+// interval is the word that shows that a copied constructor passes a duration, as in time.Second. Without a duration, a
+// value often has no background work.
 const interval = "Second"
 
 // isFeature reports whether a word of a constructor may select a behavior: it is a function or a field of the package.

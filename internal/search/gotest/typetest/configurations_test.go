@@ -10,6 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
+// The package testdata/varied gets a generated test for each type, and one for its functions. A further way to
+// construct a type (a configuration) gets a further test, such as Store_2. The table has texts that each test's source
+// must contain.
 func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 	found, err := Load(t.Context(), "testdata", nil, []string{"./varied"})
 	require.NoError(t, err)
@@ -43,6 +46,7 @@ func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 	require.ErrorContains(t, err, "no configuration of Store")
 	require.Contains(t, string(tests["Index"].Source), "new(stub1ForTestTypes_Index)")
 
+	// global returns why a failure of the test of the package's functions may be no bug, or "".
 	global := func(kind program.Kind, accesses ...Access) account.Reason {
 		f := Failure{Kind: kind, Program: parse(t, "Register;Drivers"), Accesses: accesses}
 		return found[0].Doubt(tests["package"], f)

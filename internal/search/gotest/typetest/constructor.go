@@ -11,14 +11,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// constructor is a function that returns a fresh value of the subject, which is the type under test.
+// constructor is the source of a generated function that returns a fresh value of the subject, the type under test.
 type constructor struct {
 	result types.Type // a pointer or an interface
 	body   string
-	spawns bool
+	spawns bool // making the value starts a goroutine
 }
 
-// shareable returns the type by which goroutines share a value, and the operator that converts the value to it.
+// shareable returns the type through which goroutines can share a value of type t, which is t or a pointer to t, and
+// the operator that converts the value to that type: "" or "&".
 func shareable(t types.Type) (_ types.Type, operator string) {
 	if _, isPointer := t.Underlying().(*types.Pointer); isPointer || types.IsInterface(t) {
 		return t, ""
@@ -106,6 +107,7 @@ func (w *writer) constructorsOf(t *types.TypeName) (found []*types.Func) {
 	return found
 }
 
+// rankOfConstructor says how likely f is the usual constructor of t, from 5 down to 0. It judges mainly by the name.
 func rankOfConstructor(f *types.Func, t *types.TypeName) int {
 	switch name := f.Name(); {
 	case f.Exported() && strings.EqualFold(name, "New"+t.Name()):
@@ -122,7 +124,8 @@ func rankOfConstructor(f *types.Func, t *types.TypeName) int {
 	return 0
 }
 
-// isEasyToGuess reports whether most values of a parameter are valid. A text or a reader may have a syntax.
+// isEasyToGuess reports whether most values of a parameter are valid. That is false for a string or a reader, whose
+// content may have to follow a syntax.
 func isEasyToGuess(v *types.Var) bool {
 	basic, ok := v.Type().Underlying().(*types.Basic)
 	return ok && basic.Info()&types.IsString == 0 || v.Type().String() == "io.Writer"
@@ -142,6 +145,8 @@ func (w *writer) guessedConstructor() (constructor, error) {
 		if lack != nil && !f.Exported() { // An unexported constructor may omit what the exported one adds.
 			continue
 		}
+		// The test must be inside the package to call an unexported function. callOf sets w.missing to the first
+		// parameter type for which it finds no value.
 		w.inside, w.missing = w.inside || !f.Exported(), ""
 		switch c, ok := w.callOf(f, t); {
 		case ok && (w.missing == "" || w.isDraft):

@@ -9,6 +9,7 @@ import (
 	"strings"
 )
 
+// deriveName matches the names of methods that usually derive a new value from their receiver.
 var deriveName = regexp.MustCompile(`^(With|Named|New|Child|Sub|Tagged)`)
 
 // derives reports whether an operation returns another value of its receiver's type, as With of a logger does.
@@ -18,8 +19,9 @@ func (o operation) derives() bool {
 		results.Len() == 1 && types.Identical(results.At(0).Type(), o.receiver)
 }
 
-// derived returns a constructor that derives a value from the result of c, as in root.With(x).With(x).With(x). After
-// three appends a slice has spare capacity, which all further derived values share unless they copy the slice.
+// derived returns a constructor that derives a value from the result of c, as in root.With(x).With(x).With(x). Three
+// calls expose an aliasing bug: after three appends a slice has spare capacity, which all further derived values share
+// unless they copy the slice.
 func (w *writer) derived(c constructor) (_ constructor, ok bool) {
 	for _, o := range w.operationsOf(c.result, w.methods) {
 		var arguments []string
@@ -27,7 +29,7 @@ func (w *writer) derived(c constructor) (_ constructor, ok bool) {
 		for _, t := range parametersOf(o) {
 			arguments = append(arguments, w.argument(t))
 		}
-		hasSize := slices.Contains(arguments, "2") // A guessed size may be invalid for the parent value.
+		hasSize := slices.Contains(arguments, "2") // "2" is the guess for a size, which the parent value may reject.
 		if o.derives() && !w.returnsReceiver(o.method) && len(arguments) > 0 && w.missing == "" && !hasSize {
 			call := "." + o.Name() + "(" + strings.Join(arguments, ", ") + ")"
 			c.body = fmt.Sprintf("{\nroot := func() %s %s()\nreturn root%s\n}",

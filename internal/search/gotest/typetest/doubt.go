@@ -18,7 +18,8 @@ type Failure struct {
 	Stuck    []program.Goroutine // the goroutines that a hang or a leak has left
 }
 
-// Doubt returns why a failure of a test of the package may not be a bug, or "".
+// Doubt returns why a failure of a generated test may be a misuse of the type under test rather than a bug, or "". Much
+// depends on t.promise, which says how strong the evidence is that the type is meant for concurrent use.
 func (p *Package) Doubt(t Test, f Failure) account.Reason {
 	calls := t.methodsOf(t.racingCalls(f.Program, f.Accesses))
 	isConcurrent := len(f.Program.Beside) > 1
@@ -65,8 +66,8 @@ func (t Test) methodsOf(calls []program.Call) (methods []method) {
 	return methods
 }
 
-// racingCalls returns the calls of a program, which ops.Check has generated, that make the accesses of a data race. If
-// those are not known, it returns all concurrent calls.
+// racingCalls returns the calls that make the accesses of a data race, in a program that ops.Check has generated. If
+// these calls are not known, it returns all concurrent calls (p.Beside).
 func (t Test) racingCalls(p program.Program, accesses []Access) (racing []program.Call) {
 	all := slices.Concat(p.Beside...)
 	for _, a := range accesses {
@@ -93,7 +94,7 @@ func (t Test) mayBeMisuse(racing []method, accesses []Access) bool {
 		t.Type == packageName && every(accesses, func(a Access) bool { return a.protection == unprotected })
 }
 
-// hasField reports whether a type, which may be nil, is a struct with a field that has a property.
+// hasField reports whether a type, which may be nil, is a struct with a field for which holds returns true.
 func hasField(t *types.Named, holds func(*types.Var) bool) bool {
 	return slices.ContainsFunc(fieldsOf(t), holds)
 }
@@ -132,7 +133,8 @@ func (t Test) countUnreleased(p program.Program) (count int) {
 	return count
 }
 
-// isHandle reports whether a variable has one or more values whose methods the test calls, such as a pool's resources.
+// isHandle reports whether a variable is a handle, or a slice of handles. A handle is a value that the type under test
+// hands out and whose methods the test calls, such as a resource of a pool.
 func (t Test) isHandle(v *types.Var) bool {
 	of := v.Type()
 	if several, ok := of.(*types.Slice); ok {
@@ -141,8 +143,9 @@ func (t Test) isHandle(v *types.Var) bool {
 	return namedOf(of) != nil && slices.Contains(t.handles, namedOf(of).Obj())
 }
 
-// WithoutObservers returns a program without its concurrent calls that only read. It is not ok if there are none, or if
-// the other calls write at most one field, because a reader then cannot see a half-done update.
+// WithoutObservers returns a program without its concurrent calls that only read. ok is false if there are no such
+// calls. It is also false if the other calls write at most one field, because a reader then cannot see a half-done
+// update.
 func (t Test) WithoutObservers(p program.Program) (_ program.Program, ok bool) {
 	written, beside := fields{}, p.Beside
 	p.Beside = nil
@@ -159,8 +162,8 @@ func (t Test) WithoutObservers(p program.Program) (_ program.Program, ok bool) {
 	return p, ok && len(written) > 1
 }
 
-// ClosingFirst returns the program with its closing call moved before the concurrent calls. It is not ok unless the
-// program closes the value after them.
+// ClosingFirst returns the program with its closing call, such as Close, moved before the concurrent calls. ok is false
+// unless the program closes the value after the concurrent calls.
 func (t Test) ClosingFirst(p program.Program) (_ program.Program, ok bool) {
 	at := slices.IndexFunc(p.After, func(c program.Call) bool { return t.methods[c.Operation].isClosing() })
 	if at < 0 {

@@ -42,6 +42,7 @@ const (
 // type.
 type fields map[*types.Var]bool
 
+// meets reports whether two sets have an element in common.
 func (f fields) meets(other fields) bool {
 	for field := range f {
 		if other[field] {
@@ -54,9 +55,10 @@ func (f fields) meets(other fields) bool {
 // effects is what a function may do, as far as the source of its package shows.
 type effects struct {
 	actions         action
-	touches, writes fields
-	undone, tests   fields              // see transient.go
-	uses, assigns   fields              // variables of the package
+	touches, writes fields // the struct fields that it uses at all, and the fields that it changes
+	// The fields that it changes and changes back, and the fields that it checks to return early.
+	undone, tests   fields
+	uses, assigns   fields              // the package-level variables that it uses, and the variables that it assigns
 	targets         map[*ast.Ident]bool // where the function itself writes or assigns
 	calls, repeated []*ast.FuncDecl     // its callees; repeated has the callees in loops over elements
 }
@@ -161,8 +163,8 @@ func channelAction(n ast.Node, stack []ast.Node) action {
 	return signals | blocks | awaits
 }
 
-// isDerived reports whether an object is a local variable of a method that has the type of the receiver, such as the
-// copy that With of a logger returns.
+// isDerived reports whether o is a local variable of the method f, and has the type of f's receiver. An example is the
+// copy that a logger's With method returns. Writes to such a variable do not change the receiver.
 func (p *Package) isDerived(f *ast.FuncDecl, o types.Object) bool {
 	if f.Recv == nil || f.Type.Results == nil || o == nil || !contains(f.Body, o.Pos()) {
 		return false
@@ -177,7 +179,7 @@ func isIteration(n ast.Node) bool {
 	return is[*ast.RangeStmt](n) || isFor && loop.Post != nil
 }
 
-// noteWrite adds a change of a variable, or of one of its elements.
+// noteWrite records in e that target is changed. A change of an element counts as a change of its field or variable.
 func (p *Package) noteWrite(e *effects, target ast.Expr) {
 	switch x := ast.Unparen(target).(type) {
 	case *ast.IndexExpr:
@@ -247,7 +249,7 @@ func (p *Package) noteCall(e *effects, call *ast.CallExpr, isRepeated bool) {
 	}
 }
 
-// mayExit reports whether a function may end the process, if its source is not known.
+// mayExit guesses whether a function whose source is not known may end the process.
 func (p *Package) mayExit(f *types.Func) bool {
 	return f.Pkg() != nil && (f.Pkg() == p.types || !isStandard(f.Pkg().Path()) ||
 		slices.Contains([]string{"os", "syscall", "log", "runtime", "testing"}, f.Pkg().Path()))
@@ -318,6 +320,7 @@ func isSyncPackage(p *types.Package) bool {
 	return p != nil && (p.Name() == "sync" || p.Name() == "atomic")
 }
 
+// maxFieldDepth is how many levels of nested types hasSyncField inspects.
 const maxFieldDepth = 3
 
 func hasSyncField(t types.Type, depth int) bool {
@@ -343,6 +346,7 @@ func isInstanceOf(t types.Type, name *types.TypeName) bool {
 	return named != nil && named.Obj() == name
 }
 
+// maxCallDepth is how many levels of calls yields and returns follow.
 const maxCallDepth = 4
 
 // yields reports whether the first value of an expression may have the named type, directly or behind an interface.
@@ -362,7 +366,7 @@ func (p *Package) yields(e ast.Expr, name *types.TypeName, depth int) bool {
 	return callee != nil && p.returns(callee, name, depth-1)
 }
 
-// returns reports whether the first result of a function may have a type.
+// returns reports whether the first result of a function may have the named type.
 func (p *Package) returns(function *types.Func, name *types.TypeName, depth int) bool {
 	f := p.declarations[function.Origin()]
 	if f == nil {

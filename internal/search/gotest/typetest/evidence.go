@@ -11,9 +11,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
+// safeWords matches the phrases with which doc comments speak of concurrent use.
 const safeWords = `((thread|goroutine|concurren\w+)[- ]?safe|` +
 	`(safe|safely|used|called|intended|designed)( \w+){0,5} (concurrent|simultaneous|(multiple|several) go))`
 
+// These patterns match doc comments that promise concurrent use, deny it, restrict when a method may be called, say
+// that a result shares memory with its source, or allow only a single producer or consumer.
 var (
 	promisingDoc = regexp.MustCompile(`(?i)` + safeWords)
 	denyingDoc   = regexp.MustCompile(
@@ -92,6 +95,8 @@ const (
 	stated            // the type's comment says so, or tests use the type concurrently
 )
 
+// promise judges from its comments, code and tests whether the subject, a type that gets a generated test, is meant for
+// concurrent use.
 func (s *subject) promise() promise {
 	var concurrent, guarded, synchronized int
 	doc, isTested := s.docOf(s.object), false

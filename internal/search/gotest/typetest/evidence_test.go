@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
+// The generator reads the source and the comments of the types in testdata/evidence to decide which methods a test
+// calls, and how. A name such as Pump_2 is the second test of a type.
 func TestSourceCodeDecidesWhatGeneratedTestsCall(t *testing.T) {
 	p, tests := testsWith(t, "./evidence", map[string][]string{
 		"Library": {"Library).SetPaused", "Library).Sort"},
@@ -33,6 +35,7 @@ func TestSourceCodeDecidesWhatGeneratedTestsCall(t *testing.T) {
 	}
 	require.False(t, tests["Refresher"].ComparesResults)
 
+	// Doubt returns why a race may be a misuse of the type. Such a race is only a note, and no failure.
 	library := tests["Library"]
 	require.Empty(t, p.Doubt(library, race(t, "Lend;Total")))
 	require.Contains(t, string(library.Source), "Library).CountLocked")
@@ -41,6 +44,8 @@ func TestSourceCodeDecidesWhatGeneratedTestsCall(t *testing.T) {
 	require.Equal(t, account.Setter, p.Doubt(library, race(t, "Lend;SetPaused")))
 	require.Equal(t, account.Restricted, p.Doubt(library, race(t, "Lend;Sort")))
 	require.Equal(t, account.Restricted, p.Doubt(p.Stored(library.Name, library.Source), race(t, "Lend;Sort")))
+	// A stored test without its EDIT comments stands for a test that was generated before the type documented the
+	// restriction.
 	earlier := bytes.ReplaceAll(library.Source, []byte("EDIT"), nil)
 	require.Empty(t, p.Doubt(p.Stored(library.Name, earlier), race(t, "Lend;Sort")), "the comment is newer")
 }
@@ -56,6 +61,7 @@ func TestMissingValuesAreNamedAndMarked(t *testing.T) {
 	}
 }
 
+// A plain test reproduces a finding without ops.Check. Its stubs need other names than the stubs of the generated test.
 func TestAPlainTestHasStubsOfItsOwn(t *testing.T) {
 	p, tests := testsWith(t, "./evidence", nil)
 	source := tests["Desk"].Source

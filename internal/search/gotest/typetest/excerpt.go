@@ -120,8 +120,9 @@ func (x *excerpt) replacement(e ast.Expr, code ast.Node) string {
 	return ""
 }
 
-// duration returns a constant duration in whole seconds, or "" if the expression stays. It lengthens the short
-// intervals that tests use: a run lasts a minute of virtual time, in which a fast ticker would be costly.
+// duration returns the source of a duration in whole seconds that replaces a constant duration, or "" if the expression
+// stays. It lengthens the short intervals that tests use: a run lasts a minute of virtual time, in which a fast ticker
+// would be costly.
 func (x *excerpt) duration(e ast.Expr) string {
 	value := x.info.Types[e].Value
 	if _, isFactor := e.(*ast.BasicLit); isFactor || value == nil || x.typeOf(e).String() != "time.Duration" {
@@ -137,7 +138,8 @@ func (x *excerpt) duration(e ast.Expr) string {
 	return ""
 }
 
-// maxExampleDepth bounds the steps from a name to an example of its value.
+// maxExampleDepth bounds how many names are followed, one after another, to find an example of a name's value in the
+// tests.
 const maxExampleDepth = 8
 
 // inlined returns a value to use for an expression whose root is a local name that cannot be declared by copying a
@@ -154,7 +156,8 @@ func (x *excerpt) inlined(e ast.Expr, root types.Object) string {
 	}
 	_, isBasic := t.Underlying().(*types.Basic)
 	switch example := x.usage.exampleOf(x.Package, e, maxExampleDepth); {
-	case isBasic && types.Identical(t, types.Typ[types.Int]): // A small size reaches the limits of the type.
+	// An int gets a small guessed value, with which the tested type soon reaches its limits.
+	case isBasic && types.Identical(t, types.Typ[types.Int]):
 	case example != nil && !x.usesLocals(example, example):
 		if _, isBinary := example.(*ast.BinaryExpr); isBinary {
 			return "(" + x.copy(example) + ")"
@@ -191,7 +194,7 @@ func isLocal(o types.Object) bool {
 	return o != nil && !isPackage && o.Pkg() != nil && o.Parent() != nil && o.Parent() != o.Pkg().Scope()
 }
 
-// usesLocals reports whether code uses a local name that is declared outside of a node.
+// usesLocals reports whether code uses a local name whose declaration is not within the syntax node outside.
 func (x *excerpt) usesLocals(code, outside ast.Node) bool {
 	for n := range ast.Preorder(code) {
 		if name, ok := n.(*ast.Ident); ok && isLocal(x.info.Uses[name]) && !contains(outside, x.info.Uses[name].Pos()) {
@@ -234,7 +237,7 @@ func (x *excerpt) declare(object types.Object, until token.Pos) {
 		x.add(object.Name() + " := " + x.standardValue(object.Type()))
 		return
 	}
-	// A value from a registry would carry its state from one run to the next.
+	// A call that stores something in a package variable would carry state from one run to the next.
 	x.failed = x.failed || v == nil || v.value != nil && x.effectsIn(v.value).does(registers)
 	// The count of a WaitGroup is right only for the calls of the original test.
 	x.failed = x.failed || strings.TrimPrefix(object.Type().String(), "*") == "sync.WaitGroup"
@@ -252,8 +255,11 @@ func (x *excerpt) declare(object types.Object, until token.Pos) {
 
 func (x *excerpt) add(statement string) { x.statements = append(x.statements, statement) }
 
+// checkError is the source that ends the generated test if err is set.
 const checkError = "\nif err != nil {\nt.Fatal(err)\n}"
 
+// declaration returns the statement that declares a variable of a test. The variable may be one of several results of a
+// call: v.of is their number, and v.index its position.
 func (x *excerpt) declaration(v *variable) string {
 	if v.value == nil {
 		return fmt.Sprintf("var %s %s", v.object.Name(), x.name(v.object.Type()))
@@ -281,7 +287,7 @@ func (x *excerpt) setsFieldOf(s ast.Stmt, object types.Object) bool {
 	return ok && (field.Sel.IsExported() || x.usage.byObject[object].value == nil) && x.rootOf(field) == object
 }
 
-// addSetup adds the statements that prepare a variable, up to the first call of an ordinary method.
+// addSetup adds the statements that prepare a variable, up to the first call of a method that isSetup rejects.
 func (x *excerpt) addSetup(v *variable, isSetup func(method string) bool) {
 	for _, s := range v.following {
 		at := slices.IndexFunc(x.usage.calls, func(c testCall) bool { return c.receiver == v && contains(s, c.Pos()) })

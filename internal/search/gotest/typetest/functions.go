@@ -17,9 +17,9 @@ const packageName = "package"
 
 func (s *subject) isPackage() bool { return s.object.Name() == packageName }
 
-// packageSubject treats some functions of a package as the methods of a type: functions that use a package-level
-// mutex, functions that use a variable which these locking functions assign, and constructors that assign to a
-// package-level variable.
+// packageSubject returns a subject (a type that gets a generated test) that has some functions of a package as its
+// methods: functions that use a package-level mutex, functions that use a variable which these locking functions
+// assign, and constructors that assign to a package-level variable.
 func packageSubject(p *Package, u *usage) *subject {
 	s := &subject{Package: p, usage: u, object: types.NewTypeName(token.NoPos, p.types, packageName, nil)}
 	s.named = types.NewNamed(s.object, types.NewStruct(nil, nil), nil)
@@ -64,7 +64,8 @@ func isMutex(v *types.Var) bool {
 	return named != nil && isSyncPackage(named.Obj().Pkg()) && strings.HasSuffix(named.Obj().Name(), "Mutex")
 }
 
-// exportedFunctions returns the exported functions that are not generic, without roles.
+// exportedFunctions returns the exported functions that are not generic. It does not set their roles, which say when a
+// test may call them.
 func (s *subject) exportedFunctions() (all []method) {
 	for _, declaration := range s.functions {
 		f, _ := s.info.Defs[declaration.Name].(*types.Func)

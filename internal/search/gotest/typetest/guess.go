@@ -130,7 +130,8 @@ func (w *writer) configuration(t types.Type) string {
 	return text + "}"
 }
 
-// function returns a function literal that returns zero values. A factory returns a new object, as pools refuse nil.
+// function returns a function literal that returns zero values. If its first result is an empty interface, it returns a
+// new object instead: such a function is often the factory of a pool, and pools refuse nil.
 func (w *writer) function(s *types.Signature) string {
 	if s.Results().Len() > 0 {
 		if u, ok := s.Results().At(0).Type().Underlying().(*types.Interface); ok && u.Empty() {
@@ -183,8 +184,8 @@ func (w *writer) temporaryPath(v *types.Var) string {
 // maxNesting bounds how deeply constructor calls are nested in a guessed argument.
 const maxNesting = 2
 
-// constructed returns a call of a function that returns a type of the package, or "". It reports whether the type has a
-// constructor at all, so that its zero value is probably invalid.
+// constructed returns a call of a constructor for a type of the package, or "". It also reports whether the type has
+// any constructor, in which case its zero value is probably invalid.
 func (w *writer) constructed(t types.Type) (call string, hasConstructor bool) {
 	named := namedOf(t)
 	if named == nil || named.Obj().Pkg() != w.types {

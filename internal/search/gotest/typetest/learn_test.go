@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
+// The tests that are generated for the types in testdata/learned construct and call each type as the package's own
+// tests do.
 func TestGeneratedTestsFollowThePackagesOwnTests(t *testing.T) {
 	found, err := Load(t.Context(), "testdata", nil, []string{"./learned"})
 	require.NoError(t, err)
@@ -39,6 +41,9 @@ func TestGeneratedTestsFollowThePackagesOwnTests(t *testing.T) {
 	_, err = found[0].Check(queue.WithAnyResult())
 	require.NoError(t, err)
 
+	// Doubt gives the reason why a failure of a generated test may be no bug. want is "" if there is no doubt. A
+	// program lists calls: ";" separates goroutines, "," separates the calls of one goroutine, and "before:" marks the
+	// setup.
 	for _, c := range []struct {
 		test    Test
 		kind    program.Kind

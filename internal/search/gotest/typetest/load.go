@@ -41,7 +41,7 @@ type Package struct {
 
 	positions       *token.FileSet
 	texts           map[string][]byte // by file name
-	inside, outside []*ast.File       // the package with its tests, and the external tests
+	inside, outside []*ast.File       // the package with its own test files, and its external _test package
 	types           *types.Package
 	info            *types.Info // type information for the files in inside and outside
 	importer        *importer
@@ -194,7 +194,7 @@ func withoutBodies(file *ast.File) *ast.File {
 	return &copied
 }
 
-// is reports whether a node has a type.
+// is reports whether n has the type T.
 func is[T ast.Node](n ast.Node) bool {
 	_, ok := n.(T)
 	return ok
@@ -261,7 +261,7 @@ func (i *importer) Import(path string) (*types.Package, error) {
 		return nil, fmt.Errorf("%s does not build", path)
 	}
 	defer file.Close()
-	reader, err := gcexportdata.NewReader(file) //nolint:staticcheck // Deprecated only for Go 1.29 and later.
+	reader, err := gcexportdata.NewReader(file) //nolint:staticcheck // Its warning applies only to Go 1.29 and later.
 	if err != nil {
 		return nil, err
 	}

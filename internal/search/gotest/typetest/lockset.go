@@ -7,16 +7,16 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 )
 
-// lockset has the weakest protection with which a method reads and writes each field and variable of the package. It
-// does not distinguish locks, or instances of a type. So it only suggests which methods to call concurrently, and the
-// race detector decides whether they race.
+// lockset has the weakest protection (no lock, a read lock or an exclusive lock) with which a method reads and writes
+// each field and variable of the package. It does not distinguish locks, or instances of a type. So it only suggests
+// which methods to call concurrently, and the race detector decides whether they race.
 type lockset struct {
 	reads, writes map[*types.Var]protection // A plain write counts as a read, too.
 	visited       map[*ast.FuncDecl]protection
 }
 
-// lacksLock reports whether this method accesses a variable with too weak a lock, given how the method of other
-// accesses it.
+// lacksLock reports whether the method of l accesses a variable with too weak a lock, given how a second method, whose
+// lockset is other, accesses the variable.
 func (l *lockset) lacksLock(other *lockset) bool {
 	for v, held := range l.reads {
 		if _, isWritten := other.writes[v]; isWritten && held == unprotected {

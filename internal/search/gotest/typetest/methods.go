@@ -37,7 +37,7 @@ type method struct {
 	*types.Func
 	effects
 	doc    string
-	tested []testCall
+	tested []testCall // its calls in the package's own tests
 	role   role
 	// doubt says why concurrent calls may not be allowed, although programs make them. It is empty if concurrent calls
 	// are allowed.
@@ -120,6 +120,7 @@ func (s *subject) methodsOf(t *types.Named) (methods []method) {
 	}
 	for i, m := range methods {
 		methods[i].role = s.roleOf(m, methods)
+		// A result that depends on a field which some method changes only temporarily varies with the schedule.
 		if m.Signature().Results().Len() > 0 && m.tests.meets(undone) || m.isObserver() && m.touches.meets(undone) {
 			methods[i].actions |= varies
 		}
@@ -188,6 +189,7 @@ func promoted(t *types.Named) (methods []*types.Func) {
 	return methods
 }
 
+// every reports whether a list is not empty, and holds is true for all its elements.
 func every[T any](list []T, holds func(T) bool) bool {
 	return len(list) > 0 && !slices.ContainsFunc(list, func(v T) bool { return !holds(v) })
 }
@@ -321,7 +323,8 @@ func stopsBackground(m method, all []method) bool {
 		!slices.ContainsFunc(all, func(other method) bool { return closeName.MatchString(other.Name()) })
 }
 
-// takesTask reports whether a method adds a function to a group. Like a WaitGroup, a group forbids that during Wait.
+// takesTask reports whether a method adds a function to a group of tasks. Like a WaitGroup, such a group forbids that
+// during Wait.
 func takesTask(m method) bool { return m.does(signals|guards) && takesFunction(m) }
 
 func takesFunction(m method) bool {

@@ -51,8 +51,9 @@ func (p *Package) pairsOf(methods []method) (pairs []pair) {
 	return pairs[:min(len(pairs), maxPairs)]
 }
 
-// weightOf returns Test.Weight. The weight grows with the number of methods, which allow more programs. A type that may
-// not be meant for concurrent use gets the least weight, because most of its failures would only be notes.
+// weightOf returns Test.Weight, the test's relative share of the search time. The weight grows with the number of
+// methods, because more methods allow more programs. A type that may not be meant for concurrent use gets the least
+// weight, because most of its failures would only be notes.
 func weightOf(t Test, pairs []pair) int {
 	const maxOperations = 8
 	weight := min(len(t.methods), maxOperations)
@@ -65,6 +66,8 @@ func weightOf(t Test, pairs []pair) int {
 	return weight
 }
 
+// rankOf rates how likely concurrent calls of two methods are to show a bug, from 0 (not worth a pair) to 4. A method
+// that closes the object ranks highest, then a reader with a writer of the same variable, then two writers.
 func rankOf(a, b method) int {
 	conflicts := a.writes.meets(b.touches) || b.writes.meets(a.touches)
 	switch {

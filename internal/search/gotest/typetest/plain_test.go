@@ -9,6 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/plaintest"
 )
 
+// A plain test is the ordinary Go test that is generated to reproduce a finding of ops.Check. It must compile even if
+// the operations are function literals, or have names such as Go and Ready.
 func TestAPlainTestCompilesWhateverItsOperationsAre(t *testing.T) {
 	found, err := Load(t.Context(), "testdata", nil, []string{"./learned"})
 	require.NoError(t, err)

@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// testsWith returns the tests of a package by their names, and checks that their sources have some parts.
+// testsWith generates the tests for the types of a package in testdata, and returns them by name. It checks that the
+// source of each test in want contains the listed fragments.
 func testsWith(t *testing.T, pattern string, want map[string][]string) (*Package, map[string]Test) {
 	found, err := Load(t.Context(), "testdata", nil, []string{pattern})
 	require.NoError(t, err)
@@ -34,6 +35,8 @@ func parse(t *testing.T, text string) program.Program {
 	return p
 }
 
+// The generator must choose useful ways to construct each type, and decide how each method is called. Package.Doubt
+// returns why a failure of a generated test may not be a bug.
 func TestUsefulConstructionsAndRolesAreChosen(t *testing.T) {
 	p, tests := testsWith(t, "./choice", map[string][]string{
 		"reporter": {
@@ -50,11 +53,13 @@ func TestUsefulConstructionsAndRolesAreChosen(t *testing.T) {
 	require.Equal(t, account.Unlocked, p.Doubt(tests["Screen"], race(t, "Width,Start;Width", width, width)))
 }
 
+// race returns a data race of the program with the given text, in which ";" separates the calls of different
+// goroutines.
 func race(t *testing.T, text string, accesses ...Access) Failure {
 	return Failure{Kind: program.Race, Program: parse(t, text), Accesses: accesses}
 }
 
-func TestValuesAndArgumentsReachMoreCode(t *testing.T) {
+func TestGeneratedValuesAndArgumentsReachMoreOfATypesCode(t *testing.T) {
 	p, tests := testsWith(t, "./reach", map[string][]string{
 		"Log_2": {`return root.With("a", "a").With("a", "a").With("a", "a")`, "value.With(arg1, arg2)"},
 		"Table": {

@@ -31,7 +31,8 @@ func (v *values) consuming(o operation, call string) string {
 // signalName matches the methods whose channel is only ever closed.
 var signalName = regexp.MustCompile(`Done|Close|Stop|Ready|Wait|Shutdown`)
 
-// isDrained reports whether a goroutine receives from the channel that a method returns, as a subscriber does.
+// isDrained reports whether the generated test starts a goroutine that receives from the channel which the method
+// returns, as a subscriber would.
 func (m method) isDrained() bool {
 	results := m.Signature().Results()
 	if results.Len() == 0 || m.role != anyTime {

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// isStream reports whether a field or a result is a channel of values from which a caller can receive.
+// isStream reports whether a field or a result is a stream: a channel of values, not of mere signals, from which a
+// caller can receive.
 func isStream(v *types.Var) bool {
 	channel, ok := v.Type().Underlying().(*types.Chan)
 	return ok && channel.Elem().String() != "struct{}" && (v.Exported() || !v.IsField())
@@ -27,7 +28,8 @@ func (t Test) unreadStreams(p program.Program) []*types.Var {
 	return slices.DeleteFunc(all, func(v *types.Var) bool { return !isStream(v) })
 }
 
-// waitsForReader reports whether a goroutine waits to send on a channel that may be an unread stream.
+// waitsForReader reports whether a goroutine waits to send on a channel that may be an unread stream. played is the
+// program that the test has run.
 func (p *Package) waitsForReader(g program.Goroutine, t Test, played program.Program) bool {
 	streams := t.unreadStreams(played)
 	if len(streams) == 0 || g.State != "select" && g.State != "chan send" {
@@ -43,7 +45,8 @@ func (p *Package) waitsForReader(g program.Goroutine, t Test, played program.Pro
 	})
 }
 
-// sendsAt returns the channels on which the statement of a line sends. It is not ok if the source has no such line.
+// sendsAt returns the channels on which the statement of a line sends. ok is false if the source has no send or select
+// statement at that line.
 func (p *Package) sendsAt(file string, line int) (channels []ast.Expr, ok bool) {
 	f, _ := p.functionAt(file, line)
 	if f == nil {

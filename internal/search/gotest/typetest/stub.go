@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// stub is a type that a test declares for an interface. It has no state, so it is safe for concurrent use.
+// stub is a type that a generated test declares to implement an interface. It has no state, so it is safe for
+// concurrent use.
 type stub struct{ name, declaration string }
 
 // stubSuffix ends the name of a stub until the name of its test is known. Each stub is then named after its test,
@@ -18,7 +19,8 @@ const stubSuffix = "ForThisTest"
 // maxStubs bounds the stubs of a test, whose methods may return further interfaces.
 const maxStubs = 16
 
-// stubOf returns a value that implements an interface, or "" if the test cannot declare its methods.
+// stubOf returns the Go expression for a stub that implements the interface t, whose underlying type is u. It returns
+// "" if the test cannot declare the methods, or already has maxStubs stubs.
 func (w *writer) stubOf(t types.Type, u *types.Interface) string {
 	if known := w.stubs[t.String()]; known != nil {
 		return "new(" + known.name + ")"
@@ -38,8 +40,8 @@ func (w *writer) stubOf(t types.Type, u *types.Interface) string {
 }
 
 // stubMethod returns the signature and the body of a method of a stub. Its results are zero values, with two
-// exceptions. A result that callers probably use without a nil check is a real object, because they expect one with a
-// nil error. Read returns io.EOF and Write consumes all bytes, because callers would otherwise retry forever.
+// exceptions. A first result that callers probably use without a nil check is a real object, because the error beside
+// it is nil. Read returns io.EOF and Write consumes all bytes, because callers would otherwise retry forever.
 func (w *writer) stubMethod(m *types.Func) string {
 	s, inner := m.Signature(), *w
 	if s.Params().Len() == 1 && s.Params().At(0).Type().String() == "[]byte" && s.Results().Len() == 2 &&

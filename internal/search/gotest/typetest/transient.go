@@ -18,11 +18,11 @@ import (
 // channel.
 type change struct {
 	field  *types.Var
-	isStep bool
+	isStep bool // value is added to the field, not stored; a send counts as 1, and a receive as -1
 	value  string
 }
 
-// undoes reports whether a change takes an earlier one back.
+// undoes reports whether c reverses an earlier change.
 func (c change) undoes(earlier change) bool {
 	if c.field != earlier.field || c.isStep != earlier.isStep {
 		return false

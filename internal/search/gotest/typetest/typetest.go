@@ -44,15 +44,15 @@ type Test struct {
 	LacksValues bool     // a method is left out because there is no argument for it
 	Weight      int      // the test's share of the search time, relative to other tests
 
-	ComparesResults bool
+	ComparesResults bool // whether wrong results of calls count as failures
 	NeverCloses     bool // a value starts goroutines, and has no method after which they must have ended
 	MayPoll         bool // a value may leave goroutines behind that wake up again and again
 
-	call    string       // the source of the call of Check
-	named   *types.Named // the type; nil for the functions of a package
-	promise promise
+	call    string            // the source of the call of Check
+	named   *types.Named      // the type; nil for the functions of a package
+	promise promise           // how strong the evidence is that the type is meant for concurrent use
 	handles []*types.TypeName // the types of returned values whose methods the test calls
-	methods map[string]method // by their keys in programs
+	methods map[string]method // by the keys under which generated programs call them
 }
 
 // WithAnyResult returns the source with the setting ops.AnyResult. Its lines keep their numbers.
@@ -101,9 +101,9 @@ func (p *Package) Tests() (tests []Test) {
 	return tests
 }
 
-// Stored returns a test of Tests with the source from a failure file. It keeps only those doubts about concurrent use
-// that the comments in this source state, so that a doc comment added to the type later cannot turn the stored failure
-// into a note.
+// Stored returns a test of Tests with the source from a failure file. A doubt about whether concurrent use is allowed
+// turns a failure into a mere note. Stored keeps only the doubts that the comments in this source state, so that a doc
+// comment added to the type later cannot turn the stored failure into a note.
 func (p *Package) Stored(name string, source []byte) Test {
 	test := Test{Type: strings.TrimPrefix(name, Prefix), Name: name, ComparesResults: true, promise: stated}
 	for _, now := range p.Tests() {
@@ -167,7 +167,8 @@ func Write(folder, name string) (d Draft, _ error) {
 	return d, err
 }
 
-// WritePlain is plaintest.Write for a draft that go test does not build. flags are for go list.
+// WritePlain writes a finding as a plain Go test, as plaintest.Write does, but for a draft that go test does not build.
+// flags are for go list.
 func WritePlain(ctx context.Context, draft []byte, flags []string, f plaintest.Finding) (plaintest.Source, error) {
 	found, err := Load(ctx, filepath.Dir(f.File), flags, []string{"."})
 	if err != nil {

@@ -48,7 +48,7 @@ func TestTestsAreWrittenForMethodsAndTheirResults(t *testing.T) {
 	folder := t.TempDir()
 	for name, text := range map[string]string{
 		"go.mod": "module example.com/pool\n\ngo 1.26\n", "pool.go": pool,
-		"pool_ops_test.go": "", // windtunnel ops Pool > pool_ops_test.go
+		"pool_ops_test.go": "", // empty, as the shell creates it for: windtunnel ops Pool > pool_ops_test.go
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
@@ -101,7 +101,7 @@ func TestPoolOperations(t *testing.T) {
 	}
 }
 
-// Tests of all kinds of types compile, and pass or fail for a reason that a reader understands.
+// The tests that Write generates for all kinds of types have the expected parts, and pass go vet.
 func TestTestsOfAllKindsOfTypesCompile(t *testing.T) {
 	need.Compiler(t)
 	root, err := filepath.Abs("testdata")

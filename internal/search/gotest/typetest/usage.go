@@ -9,13 +9,13 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 )
 
-// usage is what the tests and Examples of a package do.
+// usage is how the tests and Examples of a package create values and call methods and functions.
 type usage struct {
 	variables     []*variable // the local variables, in the order of the source
 	byObject      map[types.Object]*variable
 	calls         []testCall // the calls of methods
 	functionCalls []testCall
-	passed        map[types.Object]ast.Expr // the first value of a helper's parameter, or of a loop's key
+	passed        map[types.Object]ast.Expr // the first value of a test helper's parameter, or of a loop's key
 	ranged        map[types.Object]ast.Expr // for the variable of a loop, the expression that the loop ranges over
 }
 
@@ -32,11 +32,11 @@ type variable struct {
 type testCall struct {
 	*ast.CallExpr
 	method       *types.Func
-	on           types.Type
-	receiver     *variable // nil if the receiver is not a local variable
-	test         *ast.FuncDecl
-	isConcurrent bool // The call is not in the goroutine that has created the receiver.
-	isDetached   bool // as in go v.Run()
+	on           types.Type    // the type of the receiver
+	receiver     *variable     // nil if the receiver is not a local variable
+	test         *ast.FuncDecl // the test function that contains the call
+	isConcurrent bool          // The call is not in the goroutine that has created the receiver.
+	isDetached   bool          // as in go v.Run()
 	isDeferred   bool
 }
 
@@ -231,8 +231,8 @@ func (p *Package) isOnlyImplementation(name *types.TypeName, t types.Type) bool 
 	return types.AssignableTo(types.NewPointer(name.Type()), t) && len(p.implementations(named)) == 1
 }
 
-// valuesOf returns the variables of a type, ordered by how many different methods a test calls on them, the most
-// first. Such variables are valid, and set up for many uses.
+// valuesOf returns the variables of a type, ordered by how many different methods a test calls on them, the most first.
+// A variable on which a test calls many methods is likely to be fully set up.
 func (u *usage) valuesOf(p *Package, name *types.TypeName) (values []*variable) {
 	methods := map[*variable][]string{}
 	for _, c := range u.callsOn(p, name) {

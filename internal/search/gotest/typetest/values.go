@@ -15,14 +15,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/plaintest"
 )
 
-// values finds the arguments of the operations of a test.
+// values finds arguments for the operations (methods and functions) that a generated test passes to ops.Check. It
+// copies them from the package's own tests where it can.
 type values struct {
 	*writer
-	learns       bool       // arguments are copied from tests, and callbacks may fail
-	shared       types.Type // the type by which goroutines share the value under test
-	construction string     // the body of that value's constructor
-	settings     []string   // the calls of ops.Arg
-	made         []types.Type
+	learns       bool         // arguments are copied from the package's tests, and callbacks may fail
+	shared       types.Type   // the type by which goroutines share the value under test
+	construction string       // the body of that value's constructor
+	settings     []string     // the calls of ops.Arg
+	made         []types.Type // the types for which settings has a call of ops.Arg
 }
 
 // callable returns the operations that the programs of ops.Check may call and have arguments for. It adds the other
@@ -112,7 +113,7 @@ func isReturned(t types.Type, all []operation) bool {
 	})
 }
 
-// argumentsOf returns what tests pass for a parameter, except nil.
+// argumentsOf returns the expressions that the package's tests pass for a parameter, except nil.
 func (v *values) argumentsOf(o operation, index int) (arguments []ast.Expr) {
 	for _, c := range o.tested {
 		if v.learns && index < len(c.Args) && !c.Ellipsis.IsValid() && !v.info.Types[c.Args[index]].IsNil() &&
@@ -123,7 +124,8 @@ func (v *values) argumentsOf(o operation, index int) (arguments []ast.Expr) {
 	return arguments
 }
 
-// bodies returns the bodies of functions that return arguments of tests, the most frequent first.
+// bodies returns, for the given arguments of the package's tests, the bodies of functions that return copies of them.
+// The most frequent come first.
 func (v *values) bodies(arguments []ast.Expr) (bodies []string) {
 	counts := map[string]int{}
 	for _, e := range arguments {
@@ -138,7 +140,8 @@ func (v *values) bodies(arguments []ast.Expr) (bodies []string) {
 	return bodies[:min(len(bodies), program.Choices)]
 }
 
-// provide reports whether programs have arguments of a type. It adds a setting if they need one.
+// provide reports whether generated programs can get arguments of a type. It adds a call of ops.Arg to v.settings if
+// that is needed.
 func (v *values) provide(t types.Type, all []operation) bool {
 	isSame := func(other types.Type) bool { return types.Identical(t, other) }
 	if isSame(v.shared) || slices.ContainsFunc(v.made, isSame) ||
@@ -212,7 +215,7 @@ func (v *values) isUnconfigured(e ast.Expr) bool {
 		!slices.Contains(wordsOf(v.construction), types.ExprString(e))
 }
 
-// isResultOfSubject reports whether an argument of a test comes from a method of the type.
+// isResultOfSubject reports whether an argument in a test comes from a method of the type under test.
 func (v *values) isResultOfSubject(e ast.Expr) bool {
 	if from := v.usage.byObject[v.rootOf(e)]; from != nil {
 		e = from.value
@@ -241,7 +244,8 @@ func chooser(result string, bodies []string) string {
 // setsInterval matches the names of methods that would probably make a goroutine spin if they got a zero duration.
 var setsInterval = regexp.MustCompile(`^Start|Interval|Period|Speed|Rate|Delay|Frequency`)
 
-// fixed returns the argument of a test for a parameter whose generated values are probably invalid, or "".
+// fixed returns Go code for the one argument that all calls pass for a parameter, if the values that ops.Check
+// generates are probably invalid for it. Otherwise it returns "".
 func (v *values) fixed(o operation, index int) string {
 	t, arguments := parametersOf(o)[index], v.argumentsOf(o, index)
 	if t.String() == "time.Duration" && (o.role == serving || setsInterval.MatchString(o.Name())) {

@@ -18,15 +18,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/plaintest"
 )
 
-// writer writes one test.
+// writer generates the source of one test that calls ops.Check for the subject, the type under test.
 type writer struct {
 	*subject
 	imports map[string]string // the name for each import path; the test need not use all imports
 	inside  bool              // the test is in the package of the type
-	isOther bool              // see omits
-	missing string            // the first type for which argument has returned nil, although a value is probably needed
-	stubs   map[string]*stub  // by the interface; the test need not use all stubs
-	nesting int               // see maxNesting
+	isOther bool              // the test has the operations that the type's first test leaves out; see omits
+	// The first type that probably needs a value, but for which writer.argument has returned "nil".
+	missing string
+	stubs   map[string]*stub // the types that the test may declare to implement interfaces, by interface
+	nesting int              // the depth of nested constructor calls in the current argument; see maxNesting
 }
 
 func (s *subject) newWriter(inside bool) *writer {
@@ -73,7 +74,7 @@ func (w *writer) ops(function string, arguments ...string) string {
 // checkedTest generates the test for a constructor. If the test does not type-check, checkedTest tries again without
 // the arguments copied from the package's tests.
 func (w *writer) checkedTest(name string, c constructor) (test Test) {
-	for _, learns := range []bool{true, false} {
+	for _, learns := range []bool{true, false} { // whether to copy arguments from the package's tests
 		test = Test{Type: w.object.Name(), Name: name, promise: w.promise(), methods: map[string]method{}}
 		test.named = w.named
 		lines := w.operations(&test, c, learns)
@@ -102,7 +103,7 @@ func (w *writer) checkedTest(name string, c constructor) (test Test) {
 	return test
 }
 
-// remarks returns the comments of a test about its doubtful guesses.
+// remarks returns the "EDIT:" comments of a generated test, which ask the user to check its doubtful guesses.
 func (t Test) remarks() (lines string) {
 	if t.promise > noPromise && t.promise < implied {
 		lines = unpromisedRemark
@@ -115,13 +116,14 @@ func (t Test) remarks() (lines string) {
 	return lines
 }
 
+// unpromisedRemark is for a type with only weak evidence that it is meant for concurrent use.
 const unpromisedRemark = "// EDIT: check that goroutines may share this type.\n"
 
 func (m method) remark() string {
 	return "// EDIT: check that " + m.Name() + " may run beside other calls.\n"
 }
 
-// file returns a file with a test, and with the imports that its only statement uses.
+// file returns the source file of a test whose only statement is call, with the imports that it uses.
 func (w *writer) file(name, call string) ([]byte, error) {
 	function := w.withStubs(fmt.Sprintf("func %s(t *testing.T) {\n%s\n}\n", name, call), name)
 	syntax, err := parser.ParseFile(token.NewFileSet(), "", "package p\n"+function, 0)
@@ -172,7 +174,8 @@ func (w *writer) operationsOf(receiver types.Type, methods []method) (operations
 	return operations
 }
 
-// withHandles adds the methods of the values that operations return, such as Release of a pool's resource.
+// withHandles adds the methods of handles: values that operations return, such as a pool's resource with its method
+// Release.
 func (w *writer) withHandles(operations []operation) []operation {
 	seen := []*types.TypeName{w.object}
 	isSynchronized := w.does(synchronizes)
@@ -224,8 +227,8 @@ func (o operation) showsClock() bool {
 		slices.ContainsFunc(parametersOf(o), func(t types.Type) bool { return t.String() == "time.Time" }))
 }
 
-// rules has the functions of package sim/ops that wrap a method with a role; "" means no wrapper. The test passes the
-// method to Check once for each entry.
+// rules maps the role of a method, which says when it may be called, to the functions of package sim/ops that wrap it;
+// "" means no wrapper. The test passes the method to Check once for each element of the list.
 var rules = map[role][]string{
 	anyTime: {""}, starting: {"First"}, restarting: {"Once", "First"}, serving: {"First"},
 	closing: {"Last"}, closingSafe: {"Last", "Last"}, joining: {"End"},
@@ -236,7 +239,8 @@ var rules = map[role][]string{
 // operations, random programs seldom contain a given pair.
 const minAimed = 6
 
-// operations returns the lines with the arguments of Check after the constructor, and describes them in the test.
+// operations returns the source lines of the arguments of Check that follow the constructor, and fills in the fields of
+// test that describe them. With learns, arguments of methods may be copied from the package's tests.
 func (w *writer) operations(test *Test, c constructor, learns bool) string {
 	var lines []string
 	var own []method

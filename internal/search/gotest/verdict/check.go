@@ -24,7 +24,8 @@ func InFramework(function, file string) bool {
 	rest, ok := strings.CutPrefix(function, module)
 	return program.Internal(function, file) || ok && (strings.HasPrefix(rest, "sim/cluster.") ||
 		strings.HasPrefix(rest, "sim/check.") || strings.HasPrefix(rest, "internal/simlib/db/") ||
-		strings.HasPrefix(rest, "internal/db/")) // the same packages at commit cd3ad208
+		// The path of internal/simlib/db in release cd3ad208, which a tested module may use.
+		strings.HasPrefix(rest, "internal/db/"))
 }
 
 // calls reports whether a stack has a function whose name begins with a prefix.
@@ -32,8 +33,9 @@ func calls(stack []records.Frame, prefix string) bool {
 	return slices.ContainsFunc(stack, func(f records.Frame) bool { return strings.HasPrefix(f.Function, prefix) })
 }
 
-// failedCheck returns the first call of Fail. It is not ok if there is none, or if package testing has made the call
-// because of a panic or a data race, which have records of their own.
+// failedCheck returns the record of the test's first call of t.Fail, which t.Error and t.Fatal also make. ok is false
+// if there is none, or if package testing has made the call because of a panic or a data race, which have records of
+// their own.
 func (j judge) failedCheck() (_ records.Entry, ok bool) {
 	check, ok := j.log.First(records.Failed)
 	caller := slices.IndexFunc(check.Stack, func(f records.Frame) bool {
@@ -47,7 +49,8 @@ func (j judge) failedCheck() (_ records.Entry, ok bool) {
 // logged matches a message as package testing keeps it: after the name of a file, without its folder, and a line.
 var logged = regexp.MustCompile(`(?s)^([^\n]+?\.go):(\d+): ?(.*)$`)
 
-// checkFailure describes a failed check, and returns the keys that released versions may have given to it.
+// checkFailure describes a failed check: a call of t.Error, t.Fatal or the like. previousKeys are the keys that the same
+// failure may have in the failure files of earlier releases.
 func (j judge) checkFailure(check records.Entry) (f *explore.Failure, previousKeys []string) {
 	if f, ok := j.ginkgoFailure(check); ok {
 		return f, []string{unknownKey}

@@ -8,13 +8,13 @@
 // The first of these that applies is the failure of a run:
 //
 //  1. a broken invariant or assertion
-//  2. the end of a node
+//  2. an unexpected exit of a cluster's node
 //  3. a data race, or a crash in the code under test
 //  4. the first failed check of the test; a later deadlock, or a crash of the test's own code, may follow from it
 //  5. a run that does not end, a deadlock, a crash of the test's own code, or a call of os.Exit
-//  6. goroutines that are left
+//  6. leaked goroutines
 //
-// [Identity] says whether two failures are the same, and [Stored] applies that to the failure of a file.
+// [Identity] says whether two failures are the same, and [Stored] applies that to the failure in a failure file.
 //
 // Two failures are the same if these parts agree:
 //
@@ -24,9 +24,11 @@
 //   - The set of lines at which goroutines wait, for a deadlock or a leak.
 //
 // A data race, a test that does not end, a complaint of goleak and a broken invariant have only their key. A finding of
-// ops.Check without a line is compared by the operations that its shrunk program calls concurrently. An accepted file
-// without the key "whole message" is compared by the first three lines of its message. An accepted file with the key
-// "messages v1" covers only the failures that have the values which all of its [Samples] share.
+// ops.Check without a line is compared by the operations that its shrunk program calls concurrently.
+//
+// The settings stored in an accepted failure file say how its message is compared. Without the setting "whole message",
+// only the first three lines count. With the setting "messages v1", the file covers only the failures whose messages
+// have the values which all of its [Samples] share.
 //
 //simvet:outside it describes other processes
 package verdict

@@ -19,8 +19,8 @@ func Duration(r overlay.Result) time.Duration {
 }
 
 // OwnDuration returns a lower bound for the part of Duration that the test's own waits have taken, as opposed to
-// injected delays. It is 0 for a run with nodes, generated programs or a delay until a timer fires, all of which may
-// add any amount of time.
+// injected delays. It is 0 for a run with nodes, with programs that ops.Check has generated, or with a delay until a
+// timer fires, all of which may add any amount of time.
 func OwnDuration(r overlay.Result) time.Duration {
 	if r.Nodes > 0 || playsPrograms(r.Records) {
 		return 0

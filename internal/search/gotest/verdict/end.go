@@ -52,10 +52,10 @@ func (j judge) end() *explore.Failure {
 	return nil
 }
 
-// race describes the first data race that is not skipped, or else the first one.
+// race describes the first data race that Rules.SkipsRace does not skip, or the very first race if it skips all.
 func (j judge) race() *explore.Failure {
 	report, frames := j.raceReport()
-	if j.released {
+	if j.released { // name the race as some released versions did, to recognize their failure files
 		return j.raceAt(j.log.Race, report)
 	}
 	first := j.raceAt(slices.DeleteFunc(slices.Clone(frames), isWrapper), report)
@@ -71,7 +71,7 @@ func (j judge) race() *explore.Failure {
 	return f
 }
 
-// raceAt describes the data race with which a text begins. frames are those of its access.
+// raceAt describes the data race with which report begins. frames is the stack of its access.
 func (j judge) raceAt(frames []records.Frame, report string) *explore.Failure {
 	f := j.locate(DataRace, frames)
 	f.Message = "data race" + clipStacks(program.WithoutInternals(report)) + j.laterRaces(report)

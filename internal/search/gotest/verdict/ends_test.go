@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// These are dumps of go1.26, shortened. Package run checks the same verdicts on real processes.
+// These are stack dumps of go1.26, shortened. Package run checks the same verdicts on real processes.
 const (
 	panicDump = "panic: send on closed channel [recovered, repanicked]\n\n" +
 		"goroutine 7 [running]:\nexample.com/m/queue.rescue({0x5, 0x6})\n\t/m/queue/queue.go:90 +0x23\n" +
@@ -15,6 +15,7 @@ const (
 		"example.com/m/queue.(*Queue).Push(0x1)\n\t/m/queue/queue.go:31 +0x2a\n" +
 		"example.com/m/queue.TestX(0x1)\n\t/m/queue/x_test.go:8 +0x2a\n\n" +
 		"goroutine 1 [chan receive]:\nmain.main()\n"
+	// ownPanicDump has a panic in the test's own code; panicDump has a panic in the program under test.
 	ownPanicDump = "panic: nil map\n\ngoroutine 7 [running]:\nexample.com/m/queue.TestX(0x1)\n\t/m/queue/x_test.go:8\n"
 	deadlockDump = "panic: deadlock: all goroutines in bubble are blocked\n\ngoroutine 1 [chan receive]:\n" +
 		"testing.tRunner(0x1)\n\t/go/src/testing/testing.go:1 +0x1\nmain.main()\n\t_testmain.go:74 +0x9b\n\n" +
@@ -25,6 +26,7 @@ const (
 		"\t/m/queue/queue.go:50 +0x1\ntesting.tRunner(0x1, 0x2)\n\t/go/src/testing/testing.go:1 +0x1\n"
 	spinDump = "SIGQUIT: quit\nPC=0x1 m=0 sigcode=0\n\ngoroutine 7 gp=0x1 m=0 mp=0x2 [running]:\n" +
 		"example.com/m/queue.spin(0x1)\n\t/m/queue/queue.go:12 +0x1 fp=0x1\n\nr11    0x286\n"
+	// cleaner is the stack of one leaked goroutine, and leftStacks has all goroutines that are left after a test.
 	cleaner    = "\ngoroutine 9 [select]:\nexample.com/m/queue.clean(0x1)\n\t/m/queue/queue.go:7 +0x1\n"
 	leftStacks = cleaner + cleaner +
 		"\ngoroutine 12 [select]:\nnet/http.(*persistConn).readLoop(0x1)\n\t/go/src/net/http/transport.go:7 +0x1\n"
@@ -46,19 +48,19 @@ func inLibrary(function string) records.Frame {
 	return records.Frame{Function: function, File: "/modules/library.go", Line: 1}
 }
 
-// fail is a call of Fail with its callers, after a message.
+// fail returns the record of a call of t.Fail with the given callers. logged is what the test has logged before it.
 func fail(logged string, callers ...records.Frame) records.Entry {
 	stack := append([]records.Frame{inTesting("seededFails"), inTesting("(*common).Fail")}, callers...)
 	return records.Entry{Kind: records.Failed, Text: logged, Stack: append(stack, inTesting("tRunner"))}
 }
 
-// errorAt is a call of t.Errorf at a line of the test.
+// errorAt returns the record of a call of t.Errorf at a line of the test.
 func errorAt(line int, message string, callers ...records.Frame) records.Entry {
 	return fail(fmt.Sprintf("x_test.go:%d: %s\n", line, message),
 		append([]records.Frame{inTesting("(*common).Errorf"), inTest(line)}, callers...)...)
 }
 
-// failing is a run whose process has exited with another code than 0.
+// failing returns a run with the given records, whose process has exited with a nonzero code.
 func failing(entries ...records.Entry) overlay.Result {
 	return overlay.Result{Ran: true, Records: records.Log{Entries: entries}}
 }
@@ -70,27 +72,33 @@ type end struct {
 	key, message string
 }
 
+// with returns a copy of r after a change.
 func with(r overlay.Result, change func(*overlay.Result)) overlay.Result {
 	change(&r)
 	return r
 }
 
+// dump returns a change that gives a run a stack dump.
 func dump(text string) func(*overlay.Result) {
 	return func(r *overlay.Result) { r.Records.Dump, r.Records.Deadlocked = text, text == deadlockDump }
 }
 
 func exitsWithZero(r *overlay.Result) { r.Passed = true }
 
+// races adds the report of a data race to a run.
 func races(r *overlay.Result) { r.Records.Race = []records.Frame{inTesting("x"), inProgram("Len", 12)} }
 
+// exit returns the record of a call of os.Exit from the frame by.
 func exit(by records.Frame) records.Entry {
 	return records.Entry{Kind: records.Exit, Stack: []records.Frame{inTesting("x"), by}}
 }
 
+// recovered returns the record of a panic that was recovered.
 func recovered(stack ...records.Frame) records.Entry {
 	return records.Entry{Kind: records.Recovered, Stack: stack}
 }
 
+// ends returns the test cases by name: each way in which a run can end.
 func ends() map[string]end {
 	ended, left := records.Entry{Kind: records.Ended}, records.Entry{Kind: records.Left, Text: leftStacks}
 	passed, wrong := with(failing(ended), exitsWithZero), errorAt(14, "got 2\n    want 1")

@@ -18,6 +18,8 @@ var (
 	ginkgoFails = regexp.MustCompile(`^github.com/onsi/ginkgo(/v\d+)?\.Fail$`)
 	ginkgoSkips = regexp.MustCompile(`^github.com/onsi/ginkgo(/v\d+)?\.Skip$`)
 
+	// These match Ginkgo's output: the name of the first failed spec in the summary, and the beginning and the end of a
+	// failure's message.
 	ginkgoSummary = regexp.MustCompile(`\nSummarizing \d+ Failures?:\n +\[[A-Z!]+\] (.*)\n`)
 	ginkgoBegins  = regexp.MustCompile(`(?m)^ +\[(?:FAILED|PANICKED|TIMEDOUT)\] `)
 	ginkgoEnds    = regexp.MustCompile(`\n +In \[[^]]+\] at: .*((?s:.*?))\n(?:-{30}| +Full Stack Trace)`)
@@ -64,7 +66,7 @@ func ginkgoMessage(output string) string {
 	if begins == nil {
 		return summary[1]
 	}
-	// The second part has the value of a panic.
+	// The group of ginkgoEnds, which follows the location line, has the value of a panic.
 	assertion := output[begins[len(begins)-1][1]:end[0]] + output[end[2]:end[3]]
 	return summary[1] + "\n" + gotest.Clip(strings.TrimSpace(strings.ReplaceAll(assertion, "\n  ", "\n")), 30)
 }

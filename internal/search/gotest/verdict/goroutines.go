@@ -16,7 +16,8 @@ import (
 
 var (
 	stackFrame = regexp.MustCompile(`(?m)^(\S.*)\(.*\)\n\t(\S.*?):(\d+)(?: |$)`)
-	header     = regexp.MustCompile(`^\d+ (?:gp=\S+ m=\S+ (?:mp=\S+ )?)?\[([^],(]*[^],( ])`)
+	// header matches the first line of a goroutine in a dump, after the word "goroutine", and captures its state.
+	header = regexp.MustCompile(`^\d+ (?:gp=\S+ m=\S+ (?:mp=\S+ )?)?\[([^],(]*[^],( ])`)
 )
 
 // framesOf returns the frames of a stack as the runtime or the race detector prints it.
@@ -125,7 +126,8 @@ func (j judge) inModule(f records.Frame) bool {
 		!InFramework(f.Function, f.File)
 }
 
-// maxWaiting is how many places a deadlock names. They are part of its Identity.
+// maxWaiting is the maximum number of places that the message of a deadlock names. The places are part of the failure's
+// Identity.
 const maxWaiting = 100
 
 // stacks describes a failure by the places at which the goroutines of a dump are. The failure is named after the place

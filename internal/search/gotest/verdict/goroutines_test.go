@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 )
 
+// A simulated socket waits on a sync.Cond, but a report shows its goroutine in "IO wait", as with a real socket.
 func TestASimulatedSocketDoesNotWaitOnACond(t *testing.T) {
 	for want, callers := range map[string][]string{
 		"IO wait, in Read of a socket":   {"net.(*memorySocket).read", "net.(*conn).Read", "io.Copy"},
@@ -25,6 +26,7 @@ func TestASimulatedSocketDoesNotWaitOnACond(t *testing.T) {
 	}
 }
 
+// In the report of a deadlock, each waiting goroutine lists the callers that are in the user's module.
 func TestWaitersHaveTheirCallersInTheModule(t *testing.T) {
 	need.Unix(t)
 	goroutine := func(state string, calls ...string) string {

@@ -11,15 +11,16 @@ import (
 )
 
 // Identity says which failure a run has. Two failures of one version of the code are the same if their identities are
-// equal. The search, shrinking, replays, accepted.yaml, merges, the confirmation and verify all use it.
+// equal. Searches, shrinking, replays, accepted.yaml, merges of shards, the confirmation of findings and `windtunnel
+// verify` all use it.
 type Identity struct {
 	Key     string // the kind of the failure, and its line
 	Subtest string // the name of the subtest, without random numbers
 	Form    string // the words at the beginning of the message, without its values
 	Phrases string // the words of the whole message; see message.Vocabulary.Phrases
 	Waits   string // the sorted lines at which the goroutines of a deadlock or a leak wait, each once
-	// AcceptedBy tells apart failures that differ only in values, if a file accepts some of them. Only
-	// run.Test.Identity sets it.
+	// AcceptedBy tells apart failures that differ only in the values of their messages, if an accepted failure file
+	// covers only some of these failures. Only run.Test.Identity sets it.
 	AcceptedBy string
 }
 
@@ -43,8 +44,8 @@ func Same(p gotest.Package, a, b *explore.Failure) bool {
 	return a.Key == b.Key && IdentityOf(p, a) == IdentityOf(p, b)
 }
 
-// Unplaced returns the identity of a failure without what an edit can move. Its key has no positions, and its Waits has
-// the functions in which goroutines wait instead of their lines.
+// Unplaced returns the identity of a failure without the source positions, which an edit can change. Its key has no
+// positions, and its Waits has the functions in which goroutines wait instead of their lines.
 func Unplaced(p gotest.Package, f *explore.Failure) Identity {
 	id := IdentityOf(p, f)
 	if !f.Invariant {
@@ -103,7 +104,7 @@ func ownMessage(f *explore.Failure) string {
 	return strings.TrimSpace(nodeEndLine.ReplaceAllString(text, ""))
 }
 
-// decidingText returns the part of a message that tells a failure from other failures with its key.
+// decidingText returns the part of a message that distinguishes a failure from other failures with the same key.
 func decidingText(f *explore.Failure) string {
 	switch s, text := symptomIn(f.Key), ownMessage(f); {
 	case s == Exits, isNodeEnd(f): // The last line of the program says why it has exited.

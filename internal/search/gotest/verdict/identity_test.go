@@ -18,6 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// Two failures are the same if they differ only in values, such as numbers and random names. The words of a message are
+// told from its values by whether the test binary contains them.
 func TestFailureIdentityIgnoresOnlyValues(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "binary")
 	require.NoError(t, os.WriteFile(binary, []byte("\x00key %s is lostis refused\x00qzx\x00"), 0o600))
@@ -26,6 +28,7 @@ func TestFailureIdentityIgnoresOnlyValues(t *testing.T) {
 		return &explore.Failure{Key: "a_test.go:7", Subtest: subtest, Message: text}
 	}
 	deadlock := func(text string) *explore.Failure { return &explore.Failure{Key: "deadlock at a.go:1", Message: text} }
+	// ofOps returns a failure of a program, a set of concurrent calls that package sim/ops has generated.
 	ofOps := func(kind Symptom, text string) *explore.Failure {
 		text += "\nrepeat it: go test -run '^TestA$/A;B'"
 		return &explore.Failure{Key: string(kind) + " in TestA", Message: text}
@@ -80,7 +83,7 @@ func TestAStoredFailureFollowsItsLineAmongEqualLines(t *testing.T) {
 		}
 		before, accepted, other := write(t), draw(), draw()
 		file := fileOf(before, accepted)
-		released := file
+		released := file // a file as released versions wrote it, without Places
 		file.Config = settings.Config{Places: evidence.Places(p.Module, before)}.AddTo(nil)
 		after := write(t)
 		stored, moved := StoredIn(p, file, false), CauseOf(fileOf(after, accepted))
@@ -90,6 +93,8 @@ func TestAStoredFailureFollowsItsLineAmongEqualLines(t *testing.T) {
 	})
 }
 
+// A program is a set of concurrent calls, in the notation of package program. The stored hang of a program matches
+// another program's hang only if that program has all of the stored program's concurrent operations.
 func TestAStoredProgramCoversOnlyProgramsWithItsOperations(t *testing.T) {
 	fileOf := func(key, program string) explore.File {
 		found := "goroutine 1: Put()\nrepeat it: go test -run '^TestA$/^small$/" + program + "'\n"
@@ -123,7 +128,8 @@ func TestAStoredFailureFollowsCommentsAndRenamedVariables(t *testing.T) {
 	}
 	for _, c := range []struct {
 		before, after string
-		// The line of the first statement, as found from a file of this version and from one of a released version.
+		// The line at which the first statement is found after the edit: now with a failure file of this version, and
+		// released with a failure file of a released version, which does not record similar lines.
 		now, released int
 	}{
 		{`fail(t, "a//b", got)`, `;fail(t, "a//b", got) // see below`, 4, 4},

@@ -30,7 +30,7 @@ var crashCauses = []string{"panic: ", "fatal error: ", "SIGSEGV: "}
 // memory limit.
 const limitCause = "fatal error: windtunnel: "
 
-// internalError returns nil unless the simulator has crashed in a process.
+// internalError returns the error for a process that has crashed in the simulator's own code, and otherwise nil.
 func (j judge) internalError(log records.Log) *InternalError {
 	cause, _, _ := strings.Cut(log.Dump, "\n")
 	isCause := func(prefix string) bool { return strings.HasPrefix(cause, prefix) }
@@ -47,7 +47,8 @@ func (j judge) internalError(log records.Log) *InternalError {
 // omits those frames.
 func crashedStack(log records.Log) []records.Frame {
 	if entry, ok := log.First(records.Panic); ok {
-		for i, frame := range slices.Backward(entry.Stack) { // Inner calls have recovered the panic, and repeated it.
+		// Search from the outermost frame, because inner calls may have recovered the panic and panicked again.
+		for i, frame := range slices.Backward(entry.Stack) {
 			if frame.Function == "runtime.gopanic" {
 				return entry.Stack[i:]
 			}

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
-// The tests of package run check panics and bad addresses on real processes.
+// A crash counts as internal, a bug of windtunnel, only if it comes from the simulator's own code. Panics and bad
+// addresses are not covered here: the tests of package run check them on real processes.
 func TestOnlyCrashesOfTheSimulatorAreInternal(t *testing.T) {
 	frame := func(function, file string) string { return function + "(0x1)\n\t" + file + ":7 +0x1\n" }
 	inRuntime := func(function, file string) string { return frame(function, "/go/src/runtime/"+file) }
@@ -17,6 +18,7 @@ func TestOnlyCrashesOfTheSimulatorAreInternal(t *testing.T) {
 	}
 	bubble, test := inRuntime("internal/synctest.Run", "synctest.go"), frame("m.TestX", "/m/queue/x_test.go")
 	point := inRuntime("runtime.seededPoint", "windtunnel_points.go")
+	// Each crash dump maps to the function that is blamed, or to "" if the crash is not internal.
 	for dump, want := range map[string]string{
 		throws("time went backwards") + bubble + inRuntime("runtime.main", "proc.go"): "internal/synctest.Run",
 		throws("bad status") + inRuntime("runtime.casgstatus", "proc.go") + point:     "runtime.seededPoint",

@@ -10,6 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// These patterns extract from a message of ops.Check the failing program, the text of a panic, and the function that
+// has started a leaked goroutine.
 var (
 	repeatLine = regexp.MustCompile(`repeat it: go test -run (?:'.*/(.*)')?`)
 	panicText  = regexp.MustCompile(`\) panics: ([^;\n]*)`)

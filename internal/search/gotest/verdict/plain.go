@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// PlainRun is a run of plain go test. Its toolchain is not patched, so it has no records, and
+// PlainRun is a run of plain go test. Its toolchain is not patched, so it sends windtunnel no structured records, and
 // its failure is read from its output.
 type PlainRun struct {
 	Passed, TimedOut bool
@@ -38,12 +38,12 @@ func dumpIn(text string) (dump string, ok bool) {
 	return text[all[len(all)-1][0]:], true
 }
 
-// LeftMarker precedes the stacks of leftover goroutines in the output of a plain run. An added test prints them after
-// all other tests have ended.
+// LeftMarker precedes the stacks of leftover goroutines in the output of a plain run. A test that windtunnel adds to
+// the package prints them after all other tests have ended.
 const LeftMarker = "windtunnel: goroutines after the test:\n"
 
-// Shows reports whether the run has the failure cause, as far as its output shows the Identity. simulated is the output
-// of the run in which the failure was found, or nil.
+// Shows reports whether the run has the same failure as cause, which a simulated run has found. It compares as much of
+// the Identity as the output shows. simulated is the output of that simulated run, or nil.
 func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []byte) bool {
 	j, output := judge{pkg: p}, gotest.WithoutColors(r.Output)
 	// Real time and real random numbers may change what a message lists, so only its beginning is compared.

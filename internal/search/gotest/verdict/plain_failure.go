@@ -112,8 +112,8 @@ func (j judge) printedCheck(output string) (f *explore.Failure, isCertain bool) 
 	return f, isCertain
 }
 
-// IsPlain is like Is, for a failure from PlainRun.Failure and the output of that run. The parts of the identity that
-// plain go test does not print are assumed to agree.
+// IsPlain is like Is: it reports whether f is the stored failure. But f is from PlainRun.Failure, and output is the
+// output of that run. The parts of the identity that plain go test does not print are assumed to agree.
 func (s Stored) IsPlain(f *explore.Failure, output string) bool {
 	now := *f
 	switch stored, symptom := SymptomOf(s.Failure), SymptomOf(f); {
@@ -131,7 +131,7 @@ func (s Stored) IsPlain(f *explore.Failure, output string) bool {
 		now.Key = s.Key
 	}
 	if SymptomOf(f) == "" && strings.HasPrefix(s.Key, now.Key) && position.FindString(s.Key) == f.Key {
-		now.Key = s.Key // A check does not print its callers.
+		now.Key = s.Key // The output of a check lacks its callers, which the stored key may have.
 	}
 	return s.Is(&now)
 }

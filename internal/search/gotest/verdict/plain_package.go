@@ -39,15 +39,17 @@ func (f TestFailure) Is(p gotest.Package, other *explore.Failure) bool {
 }
 
 var (
-	// frameLine matches the lines by which -test.v announces a test, and reports its end. They follow whatever the test
-	// has printed without a newline. Such lines from a child process are indented if a test has logged them.
+	// frameLine matches the lines by which -test.v announces a test, and reports its end. The first group is text that
+	// the test has printed before it without a newline. It does not match indented lines, which come from a child
+	// process whose output a test has logged.
 	frameLine = regexp.MustCompile(
 		`^(\S.*?)??(=== RUN|=== CONT|=== NAME|--- PASS:|--- FAIL:|--- SKIP:) +((?:Test|Example|Fuzz)[\pL\pN_]*)`)
 	announcement = regexp.MustCompile(`(?m)^=== (RUN|PAUSE|CONT|NAME) .*\n`)
-	lastWord     = regexp.MustCompile(`^(PASS|FAIL)\r?\n`)
+	lastWord     = regexp.MustCompile(`^(PASS|FAIL)\r?\n`) // the final verdict of the package
 	wholeRace    = regexp.MustCompile(`(?s)=+\n` + raceWarning + `(\n.*?\n)={18}\n`)
-	stackedTest  = regexp.MustCompile(`\.((?:Test|Example|Fuzz)[\pL\pN_]*)[.( \n]`)
-	stuckTest    = regexp.MustCompile(`\n\trunning tests:\n\t\t([\pL\pN_]+)`)
+	stackedTest  = regexp.MustCompile(`\.((?:Test|Example|Fuzz)[\pL\pN_]*)[.( \n]`) // the name of a test in a stack
+	// stuckTest matches the first test that the report of a timeout lists.
+	stuckTest = regexp.MustCompile(`\n\trunning tests:\n\t\t([\pL\pN_]+)`)
 )
 
 // transcript is the output of a package, divided by its top-level tests.
@@ -91,9 +93,9 @@ func (t transcript) testsIn(stacks string) (tests []string) {
 	return tests
 }
 
-// Failures returns the failures of a run of all tests of a package, which must have had -test.v and -test.fullpath.
-// There is at least one unless the run has passed. A test with a data race has no other failure. endedBy is the test
-// that has kept the process from running the others, or "".
+// Failures returns the failures of a run of all tests of a package, which must have had -test.v and -test.fullpath. It
+// returns at least one failure unless the run has passed. A test with a data race has no other failure. endedBy is the
+// test whose crash or hang has kept the remaining tests from running, or "".
 func (r PlainRun) Failures(p gotest.Package) (all []TestFailure, endedBy string) {
 	if r.Passed {
 		return nil, ""
@@ -108,7 +110,8 @@ func (r PlainRun) Failures(p gotest.Package) (all []TestFailure, endedBy string)
 		}
 	}
 	add := func(test, output string) {
-		// A crash may have cut a report short, and the detector fails each test that runs during a report.
+		// Remove the reports of races, of which a crash may have cut one short. The race detector also fails each test
+		// that is running when it reports a race, which is not a failure of its own.
 		output = strings.ReplaceAll(wholeRace.ReplaceAllString(output, ""), raceWarning, "")
 		f := PlainRun{Output: output}.Failure(p)
 		followsRace := strings.Contains(output, "race detected during") && f.Key == unknownKey || isMapCrash(f)

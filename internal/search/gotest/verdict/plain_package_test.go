@@ -11,7 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// raceReport returns what the detector prints about the accesses of two functions of a.go, each at a line.
+// raceReport returns what the race detector prints about two accesses in a.go. Each access is given by its function and
+// its line.
 func raceReport(second string, secondLine int, first string, firstLine int) string {
 	const access = "%s at 0x1 by goroutine 7:\n  m.%s()\n      /m/a.go:%d +0x1\n"
 	return "==================\n" + raceWarning + "\n" + fmt.Sprintf(access, "Read", second, secondLine) + "\n" +
@@ -28,6 +29,7 @@ func TestFailuresOfAPackageBelongToTheirTests(t *testing.T) {
 		stack    = "\n\ngoroutine 7 [running]:\nm.f()\n\t/m/a.go:4 +0x1\n"
 	)
 	race := raceReport("f", 8, "g", 2)
+	// want has "test: key" for each failure in brackets, followed by the test that has ended the process early, if any.
 	for _, c := range []struct{ name, output, want string }{
 		{"a check", passA + runB + check + failB + "FAIL\n", "[TestB: a_test.go:5] "},
 		{"no newline", runB + check + "text" + failB + "FAIL\n", "[TestB: a_test.go:5] "},

@@ -11,12 +11,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestPlainRunShowsOnlyTheSameFailure(t *testing.T) {
+func TestAPlainRunConfirmsOnlyTheSameFailure(t *testing.T) {
 	p := gotest.Package{Folder: "/m", Module: "/m", Library: "/go/src"}
+	// silent is a failed check without a message, and simulated is the output of the simulated run that has found it.
 	silent, simulated := &explore.Failure{Key: "a_test.go:9"}, "--- FAIL: TestA (0.00s)\n    a_test.go:3: started\n"
 	leak := &explore.Failure{Kind: string(Leak), Key: "leak at a.go:4"}
 	race := &explore.Failure{Kind: string(DataRace), Key: "data race at a.go:8"}
 	deadlock := &explore.Failure{Kind: string(Deadlock), Key: "deadlock at a.go:4"}
+	// left returns the output for a goroutine that is still blocked at a line after the test.
 	left := func(line string) string {
 		return LeftMarker + "goroutine 7 [chan send]:\nm.f()\n\t/m/a.go:" + line + " +0x1\n"
 	}
@@ -41,7 +43,7 @@ func TestPlainRunShowsOnlyTheSameFailure(t *testing.T) {
 	}
 }
 
-func TestPlainRunNeedsTheMessageAndTheSubtestOfACheck(t *testing.T) {
+func TestAPlainRunConfirmsACheckOnlyWithItsMessageAndSubtest(t *testing.T) {
 	cause := &explore.Failure{Key: "a_test.go:9", Subtest: "TestA/pay", Message: "payment 7\nis lost"}
 	const lost = "    --- FAIL: TestA/pay (0.00s)\n        a_test.go:9: payment 8\n            is lost\nFAIL\n"
 	for output, want := range map[string]bool{

@@ -14,19 +14,20 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Stored is the failure of a file, which an earlier version may have written. If you change the key of some failures,
-// add their old key to Verdict.previousKeys, and define in this file which failure files can have the old key. Replays,
-// accepted.yaml and merges then follow the change.
+// Stored is the failure that a failure file records. An earlier version of windtunnel may have written the file, and
+// given the failure another key. If you change the key of some failures, add their old key to Verdict.previousKeys, and
+// define in this file which failure files can have the old key. Replays, accepted.yaml and merges then follow the
+// change.
 type Stored struct {
 	*explore.Failure
 	Guessed bool // the version that wrote the file derived keys from the output of tests
 	// OnlyFirstLines reports that the version that wrote the file has compared only the beginning of messages. The file
 	// then stands for all failures with that beginning, because that version wrote no separate files for them.
 	OnlyFirstLines bool
-	Fixed          message.Values // see HasValues
+	Fixed          message.Values // the values in the message, such as numbers, that never varied; see HasValues
 
 	pkg    gotest.Package
-	traced []string // the present positions of the lines that could be followed through the edits of the module
+	traced []string // the present file:line of each of the failure's lines that could be followed through code edits
 }
 
 // StoredIn returns the failure of a file, with the positions that its lines have in the package now.
@@ -68,8 +69,9 @@ func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity,
 	return stored.Agrees(now) && OperationsOf(f).Include(OperationsOf(s.Failure))
 }
 
-// mayHaveMovedTo reports whether a failure differs from the stored failure only in lines that could not be followed
-// through the edits. Those are the lines of dependencies, and the lines whose text a file of a released version lacks.
+// mayHaveMovedTo reports whether a failure differs from the stored failure only in source lines that could not be
+// followed through the edits since the file was written. This concerns the lines of dependencies, and lines whose text
+// the failure file lacks because an earlier release wrote it.
 func (s Stored) mayHaveMovedTo(f *explore.Failure) bool {
 	now := IdentityOf(s.pkg, f).Positions()
 	isMissing := func(at string) bool { return !slices.Contains(now, at) }
@@ -81,8 +83,9 @@ func (s Stored) MayHaveMoved() bool {
 	return len(s.traced) < len(IdentityOf(s.pkg, s.Failure).Positions())
 }
 
-// MayHavePreviousKey reports whether the stored failure may have another key now. Files of version 78240dc7 name a data
-// race after the outermost line of its goroutine. Files of version 80e9fd14 name a node's exit after the node.
+// MayHavePreviousKey reports whether the stored failure may have another key now. In files that windtunnel wrote at
+// commit 78240dc7, the key of a data race is the outermost line of its goroutine. In files from commit 80e9fd14, the
+// key of a node's exit names the node.
 func (s Stored) MayHavePreviousKey() bool {
 	return s.Guessed || SymptomOf(s.Failure) == DataRace || isNodeEnd(s.Failure)
 }
@@ -94,10 +97,11 @@ func (s Stored) IsExit(f *explore.Failure) bool {
 		IdentityOf(s.pkg, s.Failure).Form == IdentityOf(s.pkg, f).Form
 }
 
+// isNodeEnd reports whether a failure is the exit of a node's program, with a key that names the node.
 func isNodeEnd(f *explore.Failure) bool { return !f.Invariant && nodeEndKey.MatchString(f.Key) }
 
-// HadKey reports whether a released version may have used the given key for this failure. Such versions named a
-// failure after the way in which the process ended, and knew less about its line.
+// HadKey reports whether this version or an earlier release may have used the given key for this failure. Earlier
+// releases named a failure after the way in which the process ended, and knew less about its line.
 func (v Verdict) HadKey(key string) bool {
 	return v.Failure != nil && (key == v.Failure.Key || slices.Contains(v.previousKeys, key))
 }
@@ -137,8 +141,9 @@ var (
 	closureNumber = regexp.MustCompile(`\.func[\d.]+$`)
 )
 
-// MayBe is a lenient [Stored.Is] for the failure that the file's own replay has had. The same schedule makes the same
-// failure likely, so MayBe accepts a changed line even if that line could not be tracked through the edits.
+// MayBe is a lenient [Stored.Is], for a failure that has occurred in the replay of this same file. The same schedule
+// makes the same failure likely, so MayBe accepts a changed line even if that line could not be tracked through the
+// edits.
 func (s Stored) MayBe(f *explore.Failure, previousKeys []string) bool {
 	inSameFile := func(key string) bool {
 		return lineNumber.ReplaceAllString(key, "") == lineNumber.ReplaceAllString(s.Key, "")

@@ -15,12 +15,13 @@ func TestAStoredFailureIsDistinguishedFromOtherFailures(t *testing.T) {
 	race := Stored{Failure: failure("data race at a.go:5", "a.loop",
 		"data race\n  m/a.add()\n      /m/a.go:40 +0x2a\n  m/a.loop()\n      /m/a.go:5 +0x2a\n")}
 	check := Stored{Failure: failure("a_test.go:9", "", "got 1, want 2")}
-	guessed := Stored{Failure: check.Failure, Guessed: true}
+	guessed := Stored{Failure: check.Failure, Guessed: true} // its key was derived from the output of the test
 	for name, c := range map[string]struct {
-		stored    Stored
-		now       *explore.Failure
+		stored Stored
+		now    *explore.Failure // the failure of the present run
+		// The key that an earlier version of windtunnel gives to that failure.
 		previous  string
-		is, mayBe bool
+		is, mayBe bool // the wanted results of IsRenamed and MayBe
 	}{
 		"the race":       {race, failure("data race at a.go:40", "a.add", ""), race.Key, true, true},
 		"the race moved": {race, failure("data race at a.go:42", "a.add", ""), "data race at a.go:7", false, true},

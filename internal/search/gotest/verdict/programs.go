@@ -21,7 +21,7 @@ func reportsIn(entries []records.Entry) (reports []byte) {
 	return reports
 }
 
-// playsPrograms reports whether the test has called ops.Check.
+// playsPrograms reports whether the test has called ops.Check, which generates programs (sets of calls) and runs them.
 func playsPrograms(log records.Log) bool { return log.Has(records.Program) }
 
 // programFailure returns the program (a set of calls that ops.Check has generated) that has failed, or nil. It
@@ -51,7 +51,7 @@ func (j judge) programFailure(f *explore.Failure) *program.Finding {
 	return &found
 }
 
-// findingFailure describes what ops.Check has found by itself.
+// findingFailure converts a finding that ops.Check has reported itself, such as a wrong result, to a failure.
 func (j judge) findingFailure(found program.Finding) *explore.Failure {
 	f := &explore.Failure{Kind: string(found.Kind), Key: string(found.Kind) + " in " + found.Test}
 	if dump, ok := dumpIn(found.Text); ok {

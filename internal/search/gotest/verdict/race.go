@@ -22,7 +22,7 @@ func (j judge) raceSides(report string) (sides []*explore.Failure) {
 }
 
 // printedRace returns the failure for a report of the race detector. Its key does not depend on the order of the
-// accesses, and prefers a line of the product.
+// accesses, and prefers a line outside of test code.
 func (j judge) printedRace(report string) *explore.Failure {
 	rank := func(f *explore.Failure) int {
 		switch {
@@ -41,8 +41,10 @@ func (j judge) printedRace(report string) *explore.Failure {
 }
 
 // IsSwapped reports whether two failures are one data race with its accesses in opposite orders. first may come from a
-// failure file, whose message has the paths and the lines of another checkout. It is false for the programs of
-// ops.Check: there the opposite order may need other calls, and is often the only sign of a further race.
+// failure file, whose message has the paths and the lines of another checkout.
+//
+// It is false for the concurrent calls that ops.Check generates: there the opposite order may need other calls, and is
+// often the only sign of a further race.
 func IsSwapped(p gotest.Package, first, second *explore.Failure) bool {
 	if SymptomOf(first) != DataRace || SymptomOf(second) != DataRace || repeatLine.MatchString(second.Message) {
 		return false

@@ -42,7 +42,7 @@ func SymptomOf(f *explore.Failure) Symptom { return Symptom(f.Kind) }
 // crash reports whether the process has ended by a panic or a fatal error.
 func (s Symptom) crash() bool { return s == Panics || s == FatalError }
 
-// name gives a failure its symptom, and the key for a position, which may be empty.
+// name sets the kind of f to the symptom, and its key to the symptom followed by the position, which may be empty.
 func (s Symptom) name(f *explore.Failure, position string) {
 	f.Kind, f.Key = string(s), string(s)
 	if position != "" {

@@ -8,13 +8,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Samples has enough messages of one failure to show which of its values vary. Each message differs from the first in
-// a value in which the messages before it do not. A failure file keeps these messages, and not the values, so that a
-// release may change how it finds values. Samples is empty if the first message has no value.
+// Samples has enough messages of one failure to show which values in its message (such as numbers and booleans) vary
+// between runs. Each later message is kept because it varies a value that was the same in all messages before it. A
+// failure file keeps these messages, and not the values, so that a release may change how it finds values. Samples is
+// empty if the first message has no value.
 type Samples []string
 
-// SampleOf returns the message of a failure as a sample. The failures that hasOwnName selects, such as broken
-// invariants, have no values to compare.
+// SampleOf returns the message of a failure as a sample. It returns "" for the failures that hasOwnName selects, such
+// as broken invariants, which have no values to compare.
 func SampleOf(f *explore.Failure) string {
 	if hasOwnName(f) {
 		return ""
@@ -48,8 +49,9 @@ func (s Samples) Fixed(p gotest.Package) message.Values {
 	return fixed
 }
 
-// HasValues reports whether a failure has each value that never varied in the stored failure. A file without samples
-// has no such value. The plain run is not compared in this way: real time and parallelism vary further values.
+// HasValues reports whether a failure has each value that never varied in the stored failure. It is true if the failure
+// file has no samples. The failure of a plain run is not compared in this way, because real time and parallelism make
+// further values vary.
 func (s Stored) HasValues(f *explore.Failure) bool {
 	return len(s.Fixed) == 0 || len(s.Fixed.Common(s.pkg.Vocabulary.Values(SampleOf(f)))) == len(s.Fixed)
 }

@@ -24,13 +24,13 @@ type Verdict struct {
 	// CheckFailed reports that the test has called Error, Fatal or Fail, whatever else has happened.
 	CheckFailed   bool
 	Skipped       []Skip   // Skipped has the test or the subtests that have skipped themselves.
-	LeftAt        []string // LeftAt has each place at which goroutines were left.
-	PlaysPrograms bool     // the test has called ops.Check
-	Throttled     bool     // see records.Throttled
+	LeftAt        []string // LeftAt has each source line at which goroutines were left behind.
+	PlaysPrograms bool     // the test has called ops.Check, which runs programs: generated concurrent calls
+	Throttled     bool     // a service has let in at most one of the concurrent requests, so nothing was checked
 	// Internal is set if Failure is a crash of the simulator, in the process of the test or of a node.
 	Internal *InternalError
 
-	previousKeys []string // see HadKey
+	previousKeys []string // the keys that earlier releases may have given to Failure; see HadKey
 }
 
 // Details are the extra facts that some failures have. At most one of Program, Store and EndedNode is set.
@@ -60,7 +60,8 @@ type Rules struct {
 	Programs bool
 	// Timeout, unless it is 0, is the virtual time after which a test has failed, although it would pass later.
 	Timeout time.Duration
-	// SkipsRace, if it is set, selects the data races that are the failure of a run only if it has no other race.
+	// SkipsRace, if it is set, selects data races of low priority: such a race is reported as the failure of a run only
+	// if the run has no other race.
 	SkipsRace func(*explore.Failure) bool
 }
 
@@ -69,8 +70,9 @@ type judge struct {
 	pkg gotest.Package
 	run overlay.Result
 	log records.Log
-	// released makes the judge name failures as some released versions do: a waiting test after the innermost line of
-	// a dependency, and a data race after the outermost line of its goroutine.
+	// released makes the judge compute failure keys as some earlier releases did, so that their files are recognized.
+	// They took the innermost line of a dependency for a waiting test, and the outermost line of the goroutine for a
+	// data race.
 	released  bool
 	skipsRace func(*explore.Failure) bool // see Rules.SkipsRace
 }
@@ -115,7 +117,7 @@ func (j judge) failed(rules Rules) bool {
 	return !j.run.Passed && (!rules.Programs || !j.exitsByGoleak())
 }
 
-// describe finds the failure of a run that has one.
+// describe sets the Failure and the Details of v for a run that has failed.
 func (j judge) describe(v *Verdict) {
 	v.Failure = j.brokenInvariant()
 	if v.Failure != nil {
@@ -190,8 +192,8 @@ func (j judge) failedAt() time.Duration {
 	return j.run.Virtual
 }
 
-// brokenInvariant returns the first invariant, or else the first assertion, that the run has broken, or nil. What fails
-// later may follow from it.
+// brokenInvariant returns the first invariant, or else the first assertion, that the run has broken, or nil. It takes
+// precedence, because later failures may follow from it.
 func (j judge) brokenInvariant() *explore.Failure {
 	if broken, ok := j.log.First(records.Broken); ok {
 		if node := j.log.Node; node != nil && node.Log.Quit() { // The host has made a hanging node dump its stacks.
@@ -252,10 +254,12 @@ func (j judge) recoveredPanic(node *records.Node) *explore.Failure {
 	return f
 }
 
+// ofNode returns a judge for the process of a node.
 func (j judge) ofNode(node *records.Node) judge {
 	return judge{pkg: j.pkg, run: overlay.Result{Output: []byte(node.Output)}, log: node.Log}
 }
 
+// nodeEnds returns the failure key of a node that has exited at an unknown line.
 func nodeEnds(node *records.Node) string { return "node " + node.Name + " ends" }
 
 // maxReason is the length of the longest reason for a skip, in bytes.

@@ -23,7 +23,8 @@ var queue = gotest.Package{Path: "example.com/m/queue", Folder: "/m/queue", Modu
 
 func failureOf(r overlay.Result) *explore.Failure { return Of(queue, r, Rules{Leaks: true}).Failure }
 
-// Each way in which a run can end gives the expected failure key.
+// Each way in which a run can end gives the expected failure key. The function ends, in another test file, lists the
+// ways by name.
 func TestEachEndHasItsKey(t *testing.T) {
 	for name, c := range ends() {
 		f := failureOf(c.run)
@@ -80,6 +81,7 @@ func TestCheckFailedIsSetEvenIfACrashOrDeadlockFollows(t *testing.T) {
 	}
 }
 
+// A store is code under test that keeps data on a disk, and that windtunnel checks after power cuts.
 func TestFailuresOfStoresHaveDifferentKeys(t *testing.T) {
 	for key, store := range map[string]control.StoreFailure{
 		"queue/x_test.go:14: the store loses data":      {Verdict: control.StoreLosesData, Lost: []int{3}},
@@ -109,6 +111,8 @@ func TestFailureOfAnExitedNodeNamesTheNode(t *testing.T) {
 	}
 }
 
+// reported returns the record by which a generated program, a set of concurrent calls from package sim/ops, reports its
+// beginning or a finding.
 func reported[T program.Begun | program.Finding](word string, value T) records.Entry {
 	var text strings.Builder
 	program.Reporter{Out: &text}.Report(word, value)
@@ -141,6 +145,7 @@ func TestSkipsHaveTheFirstLineOfTheirReason(t *testing.T) {
 	require.Equal(t, []Skip{{"TestX/a", "x_test.go:3: no URL"}}, Of(queue, r, Rules{}).Skipped)
 }
 
+// The key of the failure has the innermost line of the tested module, and not the line of the dependency.
 func TestATestThatWaitsInADependencyIsNamedAfterItsOwnLine(t *testing.T) {
 	r := failing()
 	r.Records.Deadlocked = true

@@ -8,7 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// message is what one instance of the service has sent or received.
+// message is what one instance of the service has sent or received. This file infers which HTTP request each database
+// statement and reply belongs to. The driver is the program that sends the HTTP requests, and an arrival is a message
+// that the service has received.
 type message struct {
 	nodes.Transfer
 	isHTTP  bool // a part of a request of the driver, or of its response
@@ -23,19 +25,19 @@ type evidence struct {
 	messages  []message
 	exchanges []exchange
 	askers    map[int]uint64           // for each arrival: the thread that awaits the reply, or serves the request
-	asks      map[uint64]bool          // the threads that send statements
+	asks      map[uint64]bool          // the set of threads that send statements
 	pools     map[*dbwire.Database]int // the number of connections in use to each database
 
 	replies []link // a statement and its reply
 	direct  []link // an arrival, and the only message that is sent at that moment
 	helpers []link // messages of a thread that writes no response
 	forks   []link // an arrival, and any message that is sent at that moment, which may be another request's
-	gaps    []link // the only arrival that nothing has followed, and what its thread sends after a sleep
+	gaps    []link // the only arrival that caused no send at once, and what its thread sends after a sleep
 	// migrates says that one thread continues the work of another, as in an asynchronous runtime.
 	migrates bool
 }
 
-// attribute sets the requests of the messages of an instance, which are sorted by time.
+// attribute sets the field request of the messages of an instance, which are sorted by time.
 func attribute(messages []message) {
 	e := &evidence{
 		messages: messages, askers: map[int]uint64{}, asks: map[uint64]bool{}, pools: map[*dbwire.Database]int{},
@@ -92,6 +94,7 @@ func (e *evidence) followHandlers() {
 	}
 }
 
+// linkThreads fills e.helpers: it links consecutive sent messages of each thread that writes no response.
 func (e *evidence) linkThreads() {
 	responds, latest := map[uint64]bool{0: true}, map[uint64]int{}
 	for _, x := range e.exchanges {
@@ -167,6 +170,7 @@ func (e *evidence) pairs(now moment) (all []link) {
 	return all
 }
 
+// linkMoments links arrivals to the messages that are sent at the same moment, or after a sleep.
 func (e *evidence) linkMoments() {
 	// If the service sends nothing in reaction to an arrival, a request has begun to wait, as for a timer, a lock or a
 	// connection. waiting counts these requests. If only one waits, sole is the index of its arrival, if known.
@@ -190,6 +194,8 @@ func (e *evidence) linkMoments() {
 	}
 }
 
+// linkPair records a link from an arrival to a message that is sent at the same moment. isOnly says that the moment has
+// as many arrivals as sends, so that this is the only send that the arrival has caused.
 func (e *evidence) linkPair(l link, isOnly bool) {
 	e.forks = append(e.forks, l)
 	if isOnly && !e.changesThread(l) {
@@ -212,9 +218,9 @@ func (e *evidence) mayPassConnection(l link) bool {
 	return !reply.isHTTP && reply.Conn == e.messages[l[1]].Conn && e.pools[reply.Database] < len(e.exchanges)
 }
 
-// spread finds the connected sets of messages that have no request yet. If a set is linked to exactly one request, its
-// messages get that request. With unbroken, the set must be linked to both a received and a sent message of the
-// request.
+// spread finds the connected sets of messages that have no request yet, following the given kinds of links. If a set is
+// linked to exactly one request, its messages get that request. If unbroken is set, the set must be linked to both a
+// received and a sent message of the request.
 func (e *evidence) spread(unbroken bool, kinds ...[]link) {
 	neighbours, seen := make([][]int, len(e.messages)), make([]bool, len(e.messages))
 	for _, l := range slices.Concat(kinds...) {

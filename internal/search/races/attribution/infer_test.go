@@ -12,12 +12,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/postgres"
 )
 
-// server is a model of an instance whose handlers query, sleep, and wait for the connections of a pool.
+// server models a web service whose handlers query a database, sleep, and wait for the connections of a pool. The tests
+// infer from its traffic which request has caused each statement.
 type server struct {
 	threading
 	clock   eventqueue.Queue
 	random  *rand.Rand
-	free    []uint64
+	free    []uint64 // idle connections of the pool
 	waiters []func(conn uint64)
 
 	messages []message
@@ -26,10 +27,11 @@ type server struct {
 
 // threading says which threads send the statements of a request, and its response.
 type threading struct {
-	isGoroutine bool
+	isGoroutine bool // the threads are goroutines
 	thread      func(request int, responds bool, random *rand.Rand) int
 }
 
+// note records a message that the server has sent or received, on an HTTP or a database connection.
 func (s *server) note(request int, conn uint64, sent, isHTTP bool) {
 	m := message{isHTTP: isHTTP, Transfer: nodes.Transfer{
 		At: time.Duration(s.clock.Now), Conn: conn, Sent: sent, IsGoroutine: s.isGoroutine, Database: postgres.Database,
@@ -43,10 +45,12 @@ func (s *server) note(request int, conn uint64, sent, isHTTP bool) {
 	s.messages, s.truth = append(s.messages, m), append(s.truth, request)
 }
 
+// after calls then after a random delay of up to most.
 func (s *server) after(most time.Duration, then func()) {
 	s.clock.After(time.Duration(1+s.random.Int64N(int64(most))), then)
 }
 
+// dispatch gives idle connections to waiting handlers.
 func (s *server) dispatch() {
 	for len(s.free) > 0 && len(s.waiters) > 0 {
 		s.waiters[0](s.free[0])
@@ -119,7 +123,8 @@ func TestStatementsGetTheirRequestsInEachKindOfServer(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		threading
-		// These are in percent. With a single connection, tasks that change threads can look like threads that wait.
+		// The percentages of statements that are attributed rightly with two connections, and rightly and wrongly with
+		// a single connection. With a single connection, tasks that change threads can look like threads that wait.
 		minRight, minRightOfSingle, maxWrongOfSingle int
 	}{
 		"a goroutine for each request": {threading{true, own}, 100, 100, 0},

@@ -37,7 +37,8 @@ func isMessage(t nodes.Transfer) bool {
 	return t.Kind == shm.FrameData || t.Kind == shm.FrameDial && t.Sent || t.Kind == shm.FrameAccepted && !t.Sent
 }
 
-// Apply sets the requests in the traffic of a run, whose driver has sent a records.Request for each.
+// Apply sets Segment.Request in the traffic of the guests of a run. driver is the log of the test that sends the
+// requests, with a records.Request for each request.
 func (l *Log) Apply(driver records.Log, guests []overlay.Guest) {
 	if len(l.transfers) == maxMessages {
 		return
@@ -86,7 +87,8 @@ func (l *Log) messagesOfInstances(driver records.Log) map[string][]message {
 			all[t.Node] = append(all[t.Node], message{t, isHTTP, request})
 		}
 	}
-	for _, messages := range all { // Sort by time, because the host notes a window's arrivals before its sends.
+	// The host notes all arrivals of a time window before the sends of that window, so sort by time.
+	for _, messages := range all {
 		slices.SortStableFunc(messages, func(a, b message) int { return cmp.Compare(a.At, b.At) })
 	}
 	return all

@@ -16,9 +16,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
+// ordering says what decides the order of the database statements in this run: the host, or random delays.
 var ordering = journey.Ordering(os.Getenv(journey.OrderingVariable))
 
-// groupTest is the test of a group, or of several in one cluster.
+// groupTest is the test of one group, or of several groups in one cluster.
 type groupTest struct {
 	*servicecheck.Check
 	test   *testing.T
@@ -30,13 +31,13 @@ type groupTest struct {
 
 	// The other fields belong to the latest start of the service.
 	service *service
-	common  *user    // the user after the steps that prepare all groups
-	needs   []string // the further steps that have prepared the current group
-	user    *user    // the user after those further steps
-	filled  []load.Target
+	common  *user         // the simulated client, with its cookies and values, after the steps that prepare all groups
+	needs   []string      // the further steps that have prepared the current group
+	user    *user         // the same client after those further steps
+	filled  []load.Target // the group's requests, with their placeholders replaced
 }
 
-// check runs groups once.
+// check makes one run of the test of the groups.
 func check(test *testing.T, spec journey.Spec, groups []journey.Group) {
 	c, mode := newCluster(test, spec.Settings), servicecheck.Concurrent
 	if groups[0].Retries() {
@@ -50,7 +51,7 @@ func check(test *testing.T, spec journey.Spec, groups []journey.Group) {
 	t.selectGroup(groups[0])
 	switch _, isShared := control.AssignedShared(); {
 	case isShared, ordering == journey.Unordered, ordering == journey.OneOrder:
-		servicecheck.SkipDraws(1)
+		servicecheck.SkipDraws(1) // keeps the random numbers with which stored failures were recorded
 		t.report(t.Run(t.send, t.decide))
 	case ordering == journey.Probing:
 		t.probe()
@@ -80,14 +81,16 @@ func (t *groupTest) selectGroup(g journey.Group) {
 	}
 }
 
-// start starts the service, and sends the steps that lead to the state of the group. For several groups, and when it
-// only probes candidates for groups, it leaves out the steps of journey.Group.Prelude.
+// start starts the service, and sends the steps that lead to the state of the group. It leaves out the steps that only
+// this group needs (journey.Group.Prelude) if the cluster serves several groups, or if the run only probes which
+// candidate groups the service accepts.
 func (t *groupTest) start(c *cluster.Cluster, p servicecheck.Plan) dbstate.Service {
+	// only is the number of the only instance to start, from 1; 0 starts all instances.
 	g, only, isAlone := t.group, 0, len(t.groups) == 1 && ordering != journey.Probing
 	if !isAlone {
 		g.Needs, g.Login = nil, nil
 	}
-	if p.Number > 0 { // Ports differ between real runs, too.
+	if p.Number > 0 { // A repetition of an order gets other ports, because ports differ between real runs, too.
 		t.Host.Do(control.Request{Action: control.ShiftPorts, Number: p.Number})
 	}
 	if p.Control == oneInstance { // Repetitions use another instance, so that a stored host name counts as random.
@@ -100,7 +103,9 @@ func (t *groupTest) start(c *cluster.Cluster, p servicecheck.Plan) dbstate.Servi
 	if isAlone {
 		t.fillRequests()
 	}
-	if g.Retries() && p.Control != sentTwice { // After a fault, a correct service may have to repeat a call.
+	// The calls to stand-ins (fakes of external services) are not compared in a run with faults: after a fault, a
+	// correct service may have to repeat a call.
+	if g.Retries() && p.Control != sentTwice {
 		t.service.StandIns = nil
 	}
 	return t.service.Service
@@ -143,7 +148,8 @@ func (t *groupTest) sendAtOnce(responses []equivalence.Response) {
 	t.SendConcurrently(responses, time.Microsecond, false)
 }
 
-// sendLaterReads adds the responses to journey.Group.Reads to a state.
+// sendLaterReads sends the steps of journey.Group.Reads, which may show the service's in-memory state, and adds their
+// responses to state as a table.
 func (t *groupTest) sendLaterReads(state *equivalence.State) {
 	table := equivalence.Table{Columns: []equivalence.Column{
 		{Name: "step", Key: true}, {Name: "response", IsResponse: true},

@@ -22,7 +22,7 @@ const (
 	sentTwice = "sent twice"
 )
 
-// decide judges a run that has a cluster of its own.
+// decide judges a run that has a cluster of its own, by comparing it with serial runs.
 func (t *groupTest) decide(run *equivalence.Run) (equivalence.Verdict, error) {
 	decide := t.Decide
 	if ordering == journey.OneOrder {
@@ -46,6 +46,7 @@ func (t *groupTest) decide(run *equivalence.Run) (equivalence.Verdict, error) {
 	return t.revise(*run, v, t.Serial(servicecheck.Shared))
 }
 
+// runControl judges a run by the control that applies to its group, if any. how describes the control for the report.
 func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how string, err error) {
 	defer func() { t.Control = "" }()
 	switch settings := t.spec.Settings; {
@@ -67,10 +68,16 @@ func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how 
 	return v, "when the request is sent again", err
 }
 
-// revise corrects a verdict in three cases. A throttled run counts if it was a quota that refused the request. Wrong
-// data is no finding if SKIP LOCKED may explain it: a worker that finds a row locked takes the next row, which it takes
-// in no serial order. If the data is right, revise looks for secrets and credentials that too many responses have,
-// unless a step is a deletion, which may rightly respond with the deleted data. It also looks for too many successes.
+// revise corrects a verdict in three cases.
+//
+// First, a run with a throttled request is judged after all if a quota refused the request, and not a rate limiter.
+//
+// Second, wrong data is no finding if SKIP LOCKED may explain it: a worker that finds a row locked takes the next row,
+// which it takes in no serial order.
+//
+// Third, if the data is right, revise looks for secrets, credentials and successes that more responses have than in any
+// serial order. It leaves out secrets and credentials if a step is a deletion, which may rightly respond with the
+// deleted data.
 func (t *groupTest) revise(
 	run equivalence.Run, v equivalence.Verdict, serial *servicecheck.Serial,
 ) (_ equivalence.Verdict, err error) {

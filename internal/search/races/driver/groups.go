@@ -16,9 +16,9 @@ import (
 // groupRunner runs the orders of one group after another in one cluster, and restores the data between them.
 type groupRunner struct {
 	*groupTest
-	number  int       // of the current group
-	started time.Time // when the cluster has started
-	place   servicecheck.Place
+	number  int                // of the current group
+	started time.Time          // when the cluster has started
+	place   servicecheck.Place // where the serial runs are made: in this cluster, or in new ones
 
 	// These belong to the current group.
 	serial *servicecheck.Serial
@@ -32,6 +32,8 @@ func (t *groupTest) runGroups() {
 	if ordering == journey.ManyOrders {
 		r.place = servicecheck.Shared
 	}
+	// Baseline means that the runs have no random delays: the host decides the order of the statements. Aside sends
+	// requests that are not judged, such as a login.
 	t.Baseline = ordering != journey.RandomGroups
 	if t.Baseline {
 		t.Aside = func(send func()) {
@@ -50,6 +52,7 @@ func (t *groupTest) runGroups() {
 	}
 }
 
+// runCluster starts the service, and runs the groups from r.number on.
 func (r *groupRunner) runCluster() error {
 	first := r.Start()
 	r.Data.KeepSession()
@@ -95,8 +98,8 @@ func (r *groupRunner) runOrders() error {
 	r.serial, r.settled = r.Serial(r.place), nil
 	for isFirst := true; !r.Host.Do(control.Request{Action: control.BeginOrder}).Absent; isFirst = false {
 		run, settles := r.NewRun(), false
-		// The serial runs come from other clusters, whose prepared data has other timestamps. Dating this run from the
-		// cluster's start makes the comparison treat those timestamps as clock readings, too.
+		// The serial runs come from other clusters, whose prepared data has other timestamps. The comparison ignores
+		// timestamps since run.Started, so move that time back to before this cluster's data was prepared.
 		if r.place != servicecheck.Restored {
 			run.Started = r.started
 		}
@@ -122,8 +125,10 @@ func (r *groupRunner) runOrders() error {
 	return nil
 }
 
-// judge reads the data after an order. It waits for the quiet period only if that may matter, because the user's
-// tokens expire meanwhile. If restored serial runs miss background work, the host discards the group's results.
+// judge reads the data after an order, and compares it with the serial runs. With settles, the service has background
+// work, and judge first waits for the quiet period. Otherwise it waits only if that may explain a new difference,
+// because the user's tokens expire meanwhile. It never waits for that reason if the serial runs are made in this
+// cluster, since they do not wait either; if they miss background work, the host discards the group's results.
 func (r *groupRunner) judge(run equivalence.Run, settles bool) (control.Judgement, error) {
 	if !settles {
 		time.Sleep(servicecheck.ShortWait)

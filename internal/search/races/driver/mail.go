@@ -9,10 +9,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
 )
 
-// mailServer speaks SMTP (RFC 5321). It accepts every login and every mail.
+// mailServer is a fake mail server for the service under test. It speaks SMTP (RFC 5321), and accepts every login and
+// every mail.
 type mailServer struct {
 	tls   *tls.Config        // nil if the server offers no TLS
-	store func(standin.Mail) // gets what arrives by TLS, which cannot be read from the network
+	store func(standin.Mail) // gets the mails that arrive by TLS; other mails are read from the network traffic
 }
 
 // serve serves a client that begins without TLS.

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
 )
 
-// loginAuth is the mechanism LOGIN. It keeps the challenges.
+// loginAuth implements smtp.Auth with the mechanism LOGIN. It records the server's challenges.
 type loginAuth struct{ challenges []string }
 
 func (*loginAuth) Start(*smtp.ServerInfo) (string, []byte, error) { return "LOGIN", nil, nil }
@@ -27,7 +27,7 @@ func (a *loginAuth) Next(challenge []byte, more bool) ([]byte, error) {
 	return []byte("shop"), nil
 }
 
-// tappedConn keeps what it sends.
+// tappedConn is a connection that records the bytes written to it.
 type tappedConn struct {
 	net.Conn
 	sent []byte
@@ -38,7 +38,8 @@ func (c *tappedConn) Write(data []byte) (int, error) {
 	return c.Conn.Write(data)
 }
 
-// deliver lets a client talk to the stand-in, and returns the mails that are compared, and whether these are all.
+// deliver lets a client talk to the fake mail server. It returns the mails as the rows that runs are compared by, and
+// whether all of the traffic could be read.
 func deliver(t *testing.T, serve func(mailServer, net.Conn), talk func(net.Conn, *tls.Config)) (string, bool) {
 	issuer := httptest.NewTLSServer(nil)
 	issuer.Close()
@@ -96,7 +97,7 @@ func TestAMailIsComparedOnceWithOrWithoutTLS(t *testing.T) {
 	}
 }
 
-func TestAFailedSTARTTLSLeavesTheCallsIncomplete(t *testing.T) {
+func TestMailsAreReportedAsIncompleteAfterAFailedSTARTTLS(t *testing.T) {
 	withoutTLS := func(_ mailServer, conn net.Conn) { mailServer{}.serve(conn) }
 	for _, serve := range []func(mailServer, net.Conn){mailServer.serve, withoutTLS} {
 		_, complete := deliver(t, serve, func(conn net.Conn, config *tls.Config) {

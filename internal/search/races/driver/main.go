@@ -1,9 +1,11 @@
-// Command driver is the test binary of `windtunnel races`, which builds and runs it. Its test is a group of a
-// journey.Spec, which is known only at run time, so it is a program and not a package with tests.
+// Command driver is the test binary of `windtunnel races`, which builds and runs it. Its test is a group of
+// concurrent requests from a journey.Spec. The group is known only at run time, so this is a program and not a package
+// with tests.
 //
-// A group starts the databases and the service, sends the steps that lead to its state, and hands its requests to
-// package servicecheck. Its verdict becomes a pass, a broken invariant, or a skip if nothing could be checked. Without
-// a group, it has a test for each journey, which sends it once for the planner.
+// The test of a group starts the databases and the service, sends the steps that must come before the group, and hands
+// the group's requests to package servicecheck. The verdict becomes a pass, a broken invariant, or a skip if nothing
+// could be checked. Without a group, the binary has a test for each journey, which sends that journey once so that
+// `windtunnel races` can plan the groups.
 //
 //simvet:outside it runs programs
 package main
@@ -22,7 +24,8 @@ import (
 )
 
 func main() {
-	if _, isNode := control.AssignedFunction(); isNode { // respondOK is the only function that runs as a node.
+	// The fake server respondOK is the only function that runs as a node.
+	if _, isNode := control.AssignedFunction(); isNode {
 		respondOK()
 	}
 	var spec journey.Spec

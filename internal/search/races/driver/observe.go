@@ -17,8 +17,8 @@ import (
 // idleTime is how long the service is watched without requests, to learn the statements of its background workers.
 const idleTime = 15 * time.Second
 
-// observe sends a journey once, and records a journey.Mark after each step. The command reads the statements between
-// the marks from the traffic of the databases.
+// observe sends a journey once, and records a journey.Mark after each step. The command windtunnel races, which runs
+// this driver, reads the statements between the marks from the traffic of the databases.
 func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	c, files := newCluster(t, spec.Settings), newSQLiteWatch(t, spec)
 	latest, output, atStart := "", "", ""
@@ -43,6 +43,7 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	u, err := s.play(spec.Journeys.Whole(j).Journeys, begins, func(u *user, step journey.Step, newCookie bool) {
 		if mark(journey.Mark{NewCookie: newCookie}) {
 			writer = &step
+			// Repeat a GET that has changed nothing, to see whether it can be sent again.
 		} else if step.OnlyShows() && !newCookie {
 			mark(journey.Mark{Again: true, Failed: s.take(u, step) != nil})
 		}
@@ -63,8 +64,8 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 }
 
 // probeOverlap sends a step twice while the database is paused. A service that handles both at once then has two
-// connections waiting, which the command sees in the traffic. A second probe without cookies distinguishes a service
-// with only one worker from a service that locks the session.
+// connections waiting, which the command sees in the traffic. A second probe, in which one request is a "guest" without
+// cookies, distinguishes a service with only one worker from a service that locks the session.
 func (s *service) probeOverlap(u *user, step journey.Step) {
 	s.sendDuringPause(step, journey.SameSession, u, u)
 	if len(u.cookies) > 0 {

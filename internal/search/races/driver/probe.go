@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// probe sends each candidate for a group from the same data, and records in a journey.Probe whether the service accepts
-// it. Candidates with one name are alternatives, so it skips the rest of them once one fits.
+// probe tries candidates for groups before the search, each from the same saved data, and records in a journey.Probe
+// whether the service accepts the candidate. Candidates with the same name are alternatives, so it skips the remaining
+// alternatives once it has found a candidate that the service accepts.
 func (t *groupTest) probe() {
 	first := t.Start()
 	t.Data.KeepSession()
@@ -36,7 +37,8 @@ func (t *groupTest) probe() {
 	}
 }
 
-// takePrelude sends the journey.Group.Prelude of a group, and reports whether all of its steps have worked.
+// takePrelude sends the steps that a group needs first, such as a login (see journey.Group.Prelude), and reports
+// whether all of them have worked.
 func (t *groupTest) takePrelude(u *user, g journey.Group) bool {
 	steps := t.scriptOf(g).Preparation()
 	return !slices.ContainsFunc(steps[len(steps)-len(g.Prelude()):], func(step journey.Step) bool {
@@ -55,8 +57,8 @@ func (t *groupTest) canPrepare(pair journey.Group, afterFirst bool) bool {
 }
 
 // worksFromBoth reports whether the step of a twin (a group that sends one step from two browsers) has the same effect
-// from each browser alone. A second login may end the first session, and a refusal may be a redirect that changes only
-// the session tables.
+// from each browser alone. It may not, because a second login may end the first session. The tables that the login has
+// changed are not compared, since a refusal may be a redirect that changes only these tables.
 func (t *groupTest) worksFromBoth(twin journey.Group, before equivalence.State) bool {
 	u := t.common.clone()
 	if !t.takePrelude(u, twin) {
@@ -77,7 +79,8 @@ func (t *groupTest) worksFromBoth(twin journey.Group, before equivalence.State) 
 	return effects[0] == effects[1]
 }
 
-// countAccepted returns how often in a row the variant of a candidate succeeds and changes data.
+// countAccepted returns how often in a row the variant of a candidate (its second request, with altered fields)
+// succeeds and changes data.
 func (t *groupTest) countAccepted(candidate journey.Group) int {
 	u, state := t.common.clone(), t.Data.Read()
 	step := t.scriptOf(journey.Group{Steps: candidate.Steps}).Steps[1]

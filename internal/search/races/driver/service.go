@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// service is one start of the service with its databases.
+// service is one running copy of the service under test, with its databases.
 type service struct {
 	dbstate.Service
 	host *dbstate.Host
@@ -87,7 +87,7 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int)
 	return s
 }
 
-// instanceName returns the node of an instance of the service, from 0.
+// instanceName returns the node name of instance i of the service. i counts from 0.
 func instanceName(settings journey.Settings, i int) string {
 	if settings.Instances > 1 {
 		return "service" + strconv.Itoa(i+1)
@@ -186,6 +186,7 @@ func (s *service) play(
 	return u, nil
 }
 
+// take sends one step of a journey to the first instance, and then pauses for as long as the step asks.
 func (s *service) take(u *user, step journey.Step) error {
 	if err := u.take(step, s.routes[0]); err != nil {
 		return fmt.Errorf("step %q fails: %s", step.Name, u.mask(err.Error()))

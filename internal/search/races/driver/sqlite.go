@@ -16,7 +16,8 @@ import (
 )
 
 // sqliteWatch follows the SQLite databases that a service uses while a journey is observed step by step. It checks them
-// at each journey.Mark, such as the end of a step.
+// at each journey.Mark, such as the end of a step. The "compared" database is the file that the user has named with
+// --with, whose rows the search compares between runs.
 type sqliteWatch struct {
 	host    *dbstate.Host
 	server  journey.Server // zero unless the compared database is SQLite
@@ -35,7 +36,7 @@ type sqliteWatch struct {
 type sqliteUse struct {
 	sqlite.Usage
 	changed    []string // the paths of the files that the service has created or changed
-	unreadable error
+	unreadable error    // why the compared file cannot be read; nil if it can
 }
 
 func newSQLiteWatch(t *testing.T, spec journey.Spec) *sqliteWatch {

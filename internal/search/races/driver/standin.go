@@ -48,6 +48,7 @@ func listen(port string, serve func(net.Conn)) {
 	}()
 }
 
+// appendToMailbox stores a received mail in the file standin.MailboxFile.
 func appendToMailbox(m standin.Mail) {
 	file, err := os.OpenFile(standin.MailboxFile, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err == nil {

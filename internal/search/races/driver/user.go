@@ -28,13 +28,14 @@ import (
 type user struct {
 	*journey.Scope
 	cookies       jar
-	secondCookies jar // of the second browser
+	secondCookies jar // the cookies of the second browser, which has a session of its own
 	secrets       []load.Value
 	// sent has the request bodies of the user's steps so far, and received has the responses.
 	sent     [][]byte
 	received []loadhttp.Answer
 }
 
+// newUser returns a user before the first step of a journey.
 func newUser(j journey.Journey, shared map[string]load.Value) *user {
 	return &user{Scope: journey.NewScope(j, shared), secrets: j.Secrets}
 }
@@ -77,7 +78,8 @@ func (u *user) asClientOf(steps []journey.Step, requests []load.Target) equivale
 
 func (u *user) mask(text string) string { return load.Target{Secrets: u.secrets}.Mask(text) }
 
-// take sends a step that must pass its checks, and keeps its values and cookies.
+// take sends a step that must pass its checks, and keeps its values and cookies. route selects the instance of the
+// service that gets the request; it is an entry of load.Target.Resolve.
 func (u *user) take(step journey.Step, route string) error {
 	request, err := u.Fill(step)
 	if err != nil {
@@ -127,7 +129,8 @@ func (u *user) sendInGroup(step journey.Step, request load.Target, route string)
 	return r
 }
 
-// headerOf returns equivalence.Response.Header. It includes some further cookies, which a redirect may have set.
+// headerOf returns the headers of a response as sorted lines, for equivalence.Response.Header. It includes the further
+// cookies, which a redirect may have set.
 func (u *user) headerOf(a loadhttp.Answer, further ...setCookies) string {
 	var lines []string
 	for name, values := range a.Header {

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
 )
 
-// judgementOf decides what a comparison means for the group. found is set if the judgement has a key.
+// judgementOf decides what the comparison of a run with the serial orders means for the group. found describes the
+// finding, if the judgement has a key.
 func (t *groupTest) judgementOf(v equivalence.Verdict) (j control.Judgement, found journey.Verdict) {
 	j.Unjudged, found.Rank = whyUnjudged(v), journey.Unranked
 	switch {
@@ -75,7 +76,8 @@ func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
 	}
 }
 
-// describeWithoutBodies returns journey.Verdict.WithoutBodies. It keeps single values from within a body.
+// describeWithoutBodies returns the text for journey.Verdict.WithoutBodies: a report in which placeholders replace the
+// bodies of HTTP messages. It keeps single values from within a body.
 func (t *groupTest) describeWithoutBodies(run equivalence.Run, v equivalence.Verdict) string {
 	var b strings.Builder
 	for i, step := range t.script.Steps {
@@ -101,11 +103,12 @@ func (t *groupTest) describeWithoutBodies(run equivalence.Run, v equivalence.Ver
 	return strings.TrimSpace(b.String() + servicecheck.Explain(v, t.how))
 }
 
+// status matches the HTTP status code at the beginning of a response's text.
 var status = regexp.MustCompile(`^\d{3} `)
 
 // mayCancelOut reports whether the requests may undo each other, as two opposite transfers do. Unchanged data then
-// still counts as a check: the plan has seen the requests write, and all data is compared, so a race between them would
-// show.
+// still counts as a check: the requests were seen to write when the group was planned, and all data is compared, so a
+// race between them would show.
 func (t *groupTest) mayCancelOut() bool {
 	return !t.group.Retries() && !t.group.AreCopies() && len(t.spec.Settings.Ignore) == 0
 }

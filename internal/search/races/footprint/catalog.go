@@ -10,16 +10,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// Effect is what a statement may do.
+// Effect is what a statement may do. Its Footprint says how it touches each table.
 type Effect struct {
 	Footprint
-	Verb  string
-	Lease bool // whether the statement takes a lock that expires
+	Verb  string // the statement's first word, in lower case
+	Lease bool   // whether the statement takes a lock that expires
 	// IsScript says that the text has several SQLite statements, between which other connections could run statements.
 	IsScript bool
 
 	takesFile    bool // whether the statement holds the write lock of SQLite if it succeeds
-	seesData     bool
+	seesData     bool // whether the statement may read data, and so take a snapshot
 	touchesLocks bool // whether the statement may release or check the locks of its transaction
 }
 
@@ -40,6 +40,7 @@ func (e Effect) isPlainRead() bool {
 // Catalog has the definitions of an SQL database by the first words of their names.
 type Catalog map[string][]definition
 
+// definition is a table, view, function, trigger or the like. use says when its SQL, source, applies.
 type definition struct {
 	use    control.Use
 	source words
@@ -72,10 +73,10 @@ func (w words) has(wanted ...string) bool {
 type action uint8
 
 const (
-	shares action = 1 << iota
-	refers
-	locks
-	revises // updates only plain columns, whose change affects nothing else; see Catalog.isPlain
+	shares  action = 1 << iota // takes a shared lock, as FOR SHARE does
+	refers                     // checks a foreign key
+	locks                      // takes an exclusive lock, as FOR UPDATE does
+	revises                    // updates only plain columns, whose change affects nothing else; see Catalog.isPlain
 	inserts
 	updates
 	deletes
@@ -155,7 +156,8 @@ func (c Catalog) Of(s *dbwire.Statement) Effect {
 	return x.Effect
 }
 
-// expansion follows the names of one statement through the catalog.
+// expansion computes the Effect of one statement. It looks up the statement's names in the catalog, and then the names
+// in their definitions, recursively.
 type expansion struct {
 	Effect
 	catalog    Catalog
@@ -163,6 +165,7 @@ type expansion struct {
 	isIndirect bool // a view, a function or a policy is involved
 }
 
+// use is a name with the actions that are applied to it.
 type use struct {
 	name   string
 	action action
@@ -236,6 +239,7 @@ func (x *expansion) addName(name string, a action) {
 	}
 }
 
+// neutralCommands are the Redis commands that touch no keys.
 var neutralCommands = wordsOf("ping echo info time command config cluster script multi discard unwatch quit role")
 
 // OfCommand returns the effect of a command to a Redis server. A script may touch keys that it does not declare.

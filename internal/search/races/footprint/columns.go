@@ -7,8 +7,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// This file lets a plain UPDATE, such as of a user's last visit, commute with a plain SELECT of other columns. Both
-// statements must have a form that is recognized here. Any other statement touches all columns of its tables.
+// A footprint lists the tables and columns that an SQL statement reads and writes. This file lets a plain UPDATE, such
+// as an update of a user's last visit, commute with a SELECT of other columns. A plain UPDATE sets only columns whose
+// change affects nothing else; see isPlain. Both statements must have a form that is recognized here. Any other
+// statement touches all columns of its tables.
 
 // anyColumn is a pseudo-column. Each plain UPDATE writes it, and each statement that may see more columns than it names
 // reads it, so the two conflict.
@@ -19,6 +21,7 @@ func column(table, name string) string { return table + "." + name }
 
 func isColumn(name string) bool { return strings.Contains(name, ".") }
 
+// defines reports whether a table has a definition of the given kind, such as its list of columns, that contains word.
 func (c Catalog) defines(table string, use control.Use, word string) bool {
 	return slices.ContainsFunc(c[table], func(d definition) bool { return d.use == use && d.source.has(word) })
 }

@@ -2,8 +2,8 @@
 //
 // It must never miss a conflict, and so does not parse SQL. A statement touches each table whose name is one of its
 // words, and all that the server's catalog connects with these words: views, functions, triggers, policies and foreign
-// keys. A statement that is not understood touches everything. Rows are not told apart, columns only in the simplest
-// statements, and a Redis is one table.
+// keys. A statement that is not understood touches everything. Rows are not told apart, and columns are told apart only
+// in the simplest statements. A Redis server counts as one table.
 //
 //simvet:outside it describes the traffic of real programs
 package footprint
@@ -25,7 +25,8 @@ const (
 	Share                    // takes or releases a shared lock, or sees what is not committed
 	Lock                     // takes or releases an exclusive lock
 	Publish                  // makes a change visible
-	Refer                    // takes or releases the lock by which PostgreSQL keeps the target of a foreign key
+	// Takes or releases the lock by which PostgreSQL protects a row that a foreign key refers to.
+	Refer
 	// Takes or releases the lock of an update whose columns affect nothing else; see Catalog.isPlain.
 	Revise
 
@@ -46,7 +47,7 @@ const (
 	server     = "(server)"   // advisory locks, and other state that no transaction guards
 )
 
-// Footprint has the modes by table and column. It is not changed once it is shared.
+// Footprint says how a statement touches each table and column. It is not changed once it is shared.
 type Footprint map[string]Mode
 
 // Clock returns the footprint of a step that may read the time. Two such steps conflict.
@@ -72,8 +73,8 @@ func (f Footprint) Conflicts(other Footprint) bool {
 	return f[everything] != 0 && slices.ContainsFunc(slices.Collect(maps.Values(other)), f[everything].conflicts)
 }
 
-// Named returns the footprint without the read of all tables that stands for a transaction's snapshot. That read also
-// conflicts with writes to tables that the transaction never reads.
+// Named returns the footprint with only the tables that statements name. It leaves out the read of all tables that
+// stands for a transaction's snapshot, which also conflicts with writes to tables that the transaction never reads.
 func (f Footprint) Named() Footprint {
 	if f[everything] == Read {
 		f = maps.Clone(f)
@@ -104,8 +105,8 @@ func (f Footprint) String() string {
 
 // Transaction collects what a transaction of an SQL database has touched. The zero value has had no statement.
 type Transaction struct {
-	held          Footprint
-	mayBeSnapshot bool // the latest statement may have taken the snapshot
+	held          Footprint // the locks and unpublished writes, which last until the transaction ends
+	mayBeSnapshot bool      // the latest statement may have taken the snapshot
 	hasSnapshot   bool
 
 	// The following fields are used only for SQLite.
@@ -113,7 +114,8 @@ type Transaction struct {
 	ownsFile bool // whether the transaction certainly holds the write lock
 }
 
-// Run returns what a statement touches at once. An isolation level that is not known counts as the strictest.
+// Run adds a statement to the transaction, and returns what it touches immediately, before the commit. An isolation
+// level that is not known counts as the strictest.
 func (t *Transaction) Run(e Effect, isolation string) Footprint {
 	now, kept := Footprint{}, Footprint{}
 	if isolation != dbwire.ReadCommitted && !t.hasSnapshot && e.seesData {

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
+// effectOf returns which tables a statement reads, locks and writes, given a fixed catalog. Each row of the catalog is
+// a control.Definition: a name, the kind of use to which it applies, and SQL that names what that use touches as well.
 func effectOf(sql string) Effect {
 	var definitions []control.Definition
 	for _, row := range [][3]string{
@@ -28,6 +30,7 @@ func effectOf(sql string) Effect {
 	return NewCatalog(definitions).Of(&dbwire.Statement{Access: dbwire.AccessOf(dialect.Tokens(sql, nil))})
 }
 
+// The catalog reveals the tables that a statement touches through views, functions, triggers and foreign keys.
 func TestTheCatalogShowsWhatTheTextHides(t *testing.T) {
 	long := "SELECT " + strings.Repeat("n, ", 3000) + "n FROM a"
 	for sql, want := range map[string]Footprint{
@@ -58,6 +61,8 @@ func TestTheCatalogShowsWhatTheTextHides(t *testing.T) {
 func TestWhatAReadConflictsWithDependsOnItsIsolation(t *testing.T) {
 	var writer Transaction
 	update := writer.Run(effectOf("UPDATE b SET n = 1"), dbwire.ReadCommitted)
+	// For each level: whether the read conflicts with an uncommitted update of its table, and with a commit that writes
+	// another table.
 	for isolation, want := range map[string]struct{ update, otherCommit bool }{
 		dbwire.ReadCommitted: {}, dbwire.RepeatableRead: {false, true}, "serializable": {true, true}, "": {true, true},
 	} {

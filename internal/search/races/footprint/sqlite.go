@@ -16,7 +16,7 @@ const (
 	readers = "(readers)" // locked by BEGIN EXCLUSIVE, and by a write that waits
 )
 
-// OfSQLite is like Of, for an SQLite statement.
+// OfSQLite is like Of, for an SQLite statement: it returns which tables and locks the statement may read or change.
 func (c Catalog) OfSQLite(s *dbwire.Statement) Effect {
 	e, w := c.Of(s), wordsOf(strings.Join(s.Names, " "))
 	isScript := slices.Contains(s.Names[:max(0, len(s.Names)-1)], ";")
@@ -49,6 +49,7 @@ func (c Catalog) OfSQLite(s *dbwire.Statement) Effect {
 	return e
 }
 
+// publishes reports whether the footprint makes a change visible to other connections.
 func (f Footprint) publishes() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(f)), func(m Mode) bool { return m&Publish != 0 })
 }
@@ -60,8 +61,9 @@ func (t *Transaction) RunSQLite(e Effect) Footprint {
 	return t.Run(e, dbwire.ReadCommitted)
 }
 
-// Outlast returns the additional footprint of the latest SQLite statement if its locks are still held after it ends.
-// Outside of a transaction block, an open cursor holds the locks, and a write is still committed.
+// Outlast is called if the locks of the latest SQLite statement outlast the statement, and returns the additional
+// footprint of holding them. inBlock says that a transaction block (BEGIN ... COMMIT) is open. Outside of such a block,
+// an open cursor holds the locks, and a write is still committed.
 func (t *Transaction) Outlast(hasFailed, inBlock bool) (more Footprint) {
 	e := t.latest
 	t.latest = (Effect{})

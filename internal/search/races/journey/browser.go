@@ -17,7 +17,8 @@ const browserSuffix = ":browser"
 // InSecondBrowser reports whether the step is sent with the cookies and the tokens of the second browser.
 func (s Step) InSecondBrowser() bool { return strings.HasSuffix(s.ID, browserSuffix) }
 
-// HasTwoBrowsers reports whether the group is the twin of another group.
+// HasTwoBrowsers reports whether the group is the twin of another group. Only a twin has a Login: the steps that the
+// second browser sends first, to prepare its session.
 func (g Group) HasTwoBrowsers() bool { return len(g.Login) > 0 }
 
 // IsTwinOf reports whether the group sends the first two requests of another group from two browsers.
@@ -57,12 +58,13 @@ const (
 )
 
 // Twins returns a twin for each group of the plan whose second request has a cookie. For the selected twins, it finds
-// out which steps the second browser must repeat: works says whether a step works from two browsers after a twin's
-// Login. The twins for which no steps suffice are returned as failed.
+// out which steps the second browser must repeat. For that it calls works, which reports whether the requests of a twin
+// succeed after its Login. The twins for which no steps suffice are returned as failed.
 func (p Plan) Twins(selected Selector, works func(Group) bool) (twins, failed []Group) {
 	var names []string
 	for _, g := range p.Groups {
-		if g.Retries() || strings.HasSuffix(g.Steps[1], freshSuffix) { // A twin generates its own values anyway.
+		// Skip a group whose second step is a copy with newly generated values: a twin generates its own values anyway.
+		if g.Retries() || strings.HasSuffix(g.Steps[1], freshSuffix) {
 			continue
 		}
 		if twin := p.twinOf(g, onlyLogin); twin.HasTwoBrowsers() {

@@ -14,8 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// Curl returns a script for sh that tries a finding of the group on a real server. In each round it prepares the state
-// and sends the requests of the group at once, until the responses have the symptom. Secrets come from the environment.
+// Curl returns a script for sh that tries to reproduce a finding of the group on a real server. In each round it
+// prepares the state and sends the requests of the group at once, until the responses show the finding as they did in
+// the search (Verdict.Symptom). Secrets come from the environment.
 func (s Script) Curl(title string, v Verdict) string {
 	s = s.declaringSecrets()
 	w := &curlWriter{logins: map[string]string{}}
@@ -51,6 +52,7 @@ func (s Script) Curl(title string, v Verdict) string {
 	return head + w.String()
 }
 
+// requiredVariable matches the line with which a script checks that an environment variable is set.
 var requiredVariable = regexp.MustCompile(`(?m)^: "\$\{(\w+):\?\}"$`)
 
 // VariablesOf returns the environment variables without which a script of Curl does not start.
@@ -180,8 +182,9 @@ func statusCondition(checks []load.Check) string {
 	return cmp.Or(strings.Join(all, " && "), "status < 400")
 }
 
-// curlWriter writes a script. In requests, a token stands for each shell variable. A token ends with a tab character:
-// how the tab is escaped in the filled request shows how a value must be encoded at that place.
+// curlWriter writes a script. While requests are built, a placeholder ("token") stands for each shell variable. A token
+// ends with a tab character: how the tab is escaped in the built request shows how a value must be encoded at that
+// place.
 type curlWriter struct {
 	strings.Builder
 	variables []variable

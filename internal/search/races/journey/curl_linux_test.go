@@ -39,7 +39,8 @@ func TestCurlDecodesProvidedValues(t *testing.T) {
 	}
 }
 
-// The server accepts one registration, and its eighth payment fails.
+// Script.Curl writes a shell script that reproduces a race with curl, in repeated rounds. Here the server accepts only
+// one registration, and its eighth payment fails. Each case sets one of the script's environment variables.
 func TestCurlRepeatsAGroupUntilTheRaceShows(t *testing.T) {
 	need.Program(t, "curl")
 	var registrations, logins, payments, sessions atomic.Int32
@@ -79,7 +80,8 @@ func TestCurlRepeatsAGroupUntilTheRaceShows(t *testing.T) {
 	}
 }
 
-// The service is correct, but the first round leaves enough for both withdrawals of the second.
+// The service is correct, but the script's first round leaves enough money for both withdrawals of the second round.
+// The script must not take their success for the race.
 func TestCurlConfirmsNoRaceOnACorrectService(t *testing.T) {
 	need.Program(t, "curl")
 	var mu sync.Mutex
@@ -101,7 +103,7 @@ func TestCurlConfirmsNoRaceOnACorrectService(t *testing.T) {
 		Script(Group{Steps: []string{"take", "take"}})
 	require.NoError(t, err)
 	for _, c := range []struct {
-		balance, refusal int
+		balance, refusal int // the balance at the start, and the status with which a withdrawal is refused
 		symptom          Symptom
 		want             string
 	}{

@@ -13,8 +13,9 @@ import (
 )
 
 // Identical requests write the same values, so a lost update stays invisible, and two requests seldom reach a limit
-// such as a quota. This file derives groups with varied or repeated requests from the statements of a step, so that the
-// user need not tailor a journey to a bug.
+// such as a quota. This file derives groups with varied or repeated requests from the database statements of a step
+// (one request of the journey), so that the user need not tailor a journey to a bug. A variant is a changed copy of a
+// step. A candidate is a derived group whose variant the service has yet to accept.
 
 // The suffixes of the IDs of derived steps.
 const (
@@ -28,7 +29,7 @@ const (
 const (
 	maxCandidates = 8 // the most candidates with one name
 	// To find a limit, a step is repeated up to maxCounted times if it counts rows. It is repeated up to maxUncounted
-	// times if it only reads before it adds to a table or a number.
+	// times if it reads without counting, and then inserts a row or adds to a number.
 	maxCounted, maxUncounted = 128, 16
 )
 
@@ -38,7 +39,7 @@ type Derivation struct {
 	Candidates []Group
 	Gaps       map[string]Gap // what stays unchecked if no candidate with a name fits
 
-	handler string // see footprint
+	handler string // equal for steps that seem to run the same code of the service
 }
 
 // Fit turns a candidate into a group, given how many times in a row the service has accepted its variant in place of
@@ -51,7 +52,7 @@ func (g Group) Fit(accepted int) (_ Group, ok bool) {
 	return g, 1 < accepted && accepted < g.Variant.Tries
 }
 
-// suspicion is what the statements of a step show.
+// suspicion is what the statements of a step reveal about the races that it may have.
 type suspicion struct {
 	rereads   bool             // The step writes a table that it has read without a lock.
 	adds      bool             // The write after the read inserts a row, or adds to a value.
@@ -106,8 +107,8 @@ func hasValue(constants, value string) bool {
 	return strings.Contains(words(constants), words(plain(value)))
 }
 
-// appendDerivation adds what may be derived from a group of copies, unless another step with the same handler already
-// has candidates.
+// appendDerivation adds what may be derived from copies, a group that sends one step twice, unless another step with
+// the same handler already has candidates.
 func (j Journey) appendDerivation(known []Derivation, copies Group, all []footprint) []Derivation {
 	id := copies.Steps[0]
 	f, fields := all[j.index(id)], j.Steps[j.index(id)].fields()
@@ -129,7 +130,7 @@ func (j Journey) appendDerivation(known []Derivation, copies Group, all []footpr
 		variants := j.otherValues(others, suspect(all[i].statements).storedFields(others))
 		add(j.Steps[i].ID+againSuffix, 1, append([]Variant{{}}, variants...))
 	}
-	var own []string
+	var own []string // the fields of the request that the step stores
 	if s.rereads || s.replaces {
 		own = s.storedFields(fields)
 	}

@@ -7,11 +7,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// A value from a response cannot be varied like a constant. But if it is an element of a list, such as an option of a
-// poll, the journey may provide another element.
+// Concurrent requests are varied so that they are not all identical. A value that a request takes from an earlier
+// response cannot be varied like a constant. But if the value is an element of a list, such as an option of a poll, the
+// journey may have taken another element from the response, which can replace it.
 
-// otherIDs returns the variants in which a step uses another element of the list that its ID comes from. chooses
-// reports whether the step sends an ID that the client selects, and no step with the same route sends another ID.
+// otherIDs returns the variants in which the step at index at uses another element of the list that its ID comes from.
+// chooses reports whether the step sends an ID that the client selects, and no step with the same route sends another
+// ID.
 func (j Journey) otherIDs(at int) (variants []Variant, chooses bool) {
 	step := j.Steps[at]
 	used := step.Request.IterationPlaceholders()
@@ -42,7 +44,8 @@ func (j Journey) otherIDs(at int) (variants []Variant, chooses bool) {
 	return variants, chooses
 }
 
-// siblings returns the names of the other values that steps before a position take from the same list or route.
+// siblings returns the names of the values that are alternatives to own, which the step provider takes from its
+// response. They come from the same route and the same JSON location, in the steps with an index below before.
 func (j Journey) siblings(before int, provider Step, own load.Provide) (names []string) {
 	for _, step := range j.Steps[:before] {
 		for _, p := range step.Request.Provide {

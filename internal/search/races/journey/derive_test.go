@@ -18,6 +18,7 @@ func withBody(s load.Step, body string) load.Step {
 	return s
 }
 
+// sent returns the effect of a step that has sent these SQL statements.
 func sent(statements ...string) (e Effect) {
 	dialect := sqltext.Dialect{StringQuotes: "'", NameQuote: '"', Prefix: regexp.MustCompile(`^e$`)}
 	for _, text := range statements {
@@ -27,7 +28,8 @@ func sent(statements ...string) (e Effect) {
 	return e
 }
 
-// firstCandidates returns the path and the body of the best variant with each ID.
+// firstCandidates returns the path and the body of the best variant with each ID. A variant is a changed copy of a
+// step, and a candidate is a derived group that sends a variant concurrently with a step of the journey.
 func firstCandidates(t *testing.T, steps []load.Step, effects ...Effect) map[string]string {
 	all, first := journeysOf(t, steps...), map[string]string{}
 	for _, d := range all[0].Plan(effects, Settings{Copies: 2}, everything).Derivations {
@@ -40,6 +42,9 @@ func firstCandidates(t *testing.T, steps []load.Step, effects ...Effect) map[str
 	return first
 }
 
+// The step reads a row without a lock and writes all its columns back, which can lose an update. Each case has the body
+// of the creating step, the body of the editing step, and the expected variants with another field and with another
+// value.
 func TestAStepThatWritesBackGetsVariantsOfTheSameRow(t *testing.T) {
 	create := sent("INSERT INTO notes (title, ink) VALUES ('a', 'red')")
 	const read, write = "SELECT * FROM notes WHERE id = 1", "UPDATE notes SET title = 'b', ink = 'red' WHERE id = 1"
@@ -55,6 +60,8 @@ func TestAStepThatWritesBackGetsVariantsOfTheSameRow(t *testing.T) {
 	}
 }
 
+// A step that counts rows before it inserts may enforce a limit. Its group is prepared with so many repetitions that
+// only one more row is allowed.
 func TestAStepThatCountsRowsIsRepeatedUntilOneBelowItsLimit(t *testing.T) {
 	all := journeysOf(t, step("add", "/add?owner=ann&name=p1"))
 	counting := sent("SELECT count(*) FROM p WHERE owner = 'ann'", "INSERT INTO p (owner, name) VALUES ('ann', 'p1')")
@@ -102,6 +109,7 @@ func TestOnlyReadsThatMayBeCachedAreSentAfterAGroup(t *testing.T) {
 		j.Plan(effects, Settings{Copies: 2, Ignore: []string{"step:cached"}}, everything).Groups)
 }
 
+// Plan.Incidental lists the tables that look like logs or sessions, in which wrong data is often harmless.
 func TestALogThatManyRoutesWriteIsIncidental(t *testing.T) {
 	j := journeysOf(t, step("a", "/a"), step("b", "/b"), step("c", "/c"))[0]
 	logged := effect("SELECT x", "UPDATE x", "INSERT log")

@@ -22,8 +22,8 @@
 //	charge:retry         a step of --idempotent, repeated under faults until it succeeds
 //
 // A group starts from the state before its first request. A variant takes its fields from the other steps, and is kept
-// only if the service accepts it. Of each workflow, at most 100 pairs are sent that seem to share no data, and 2,000
-// other pairs that come last. The rest count as not searched.
+// only if the service accepts it. For each workflow, the search sends at most 100 pairs that seem to share no data,
+// and at most 2,000 other pairs of low priority. The remaining pairs count as not searched.
 //
 // A second browser has its own cookies. It repeats the login, which is a step with a word such as "login" in its name
 // or URL, and the steps that give it a cookie or a CSRF token without creating anything. If a request has another
@@ -37,8 +37,9 @@
 //
 // A one-time code that works twice often leaves no trace either, and a correct idempotent request also succeeds twice.
 // So the search counts the credentials that responses hand out: JSON Web Tokens, and random values with a name such as
-// "session" or "api_key". Many services renew a session with every response, so a name that an earlier response or a
-// refusal also has counts only for a step with a word such as "login" or "otp". Tokens within HTML are not recognized.
+// "session" or "api_key". Many services renew a session with every response. So if the same name also appears in an
+// earlier response or in a refusal, it counts only for a step with a word such as "login" or "otp". Tokens within HTML
+// are not recognized.
 //
 // If all but one request of a group have the status 429 or 503, they were throttled, and the run does not count. A
 // group whose requests never overlap does not count either, but does not fail, because a lock in memory looks the same

@@ -11,14 +11,16 @@ import (
 // This file handles journeys that were recorded from test suites. Each test creates a resource, uses it in one way, and
 // deletes it. So most steps do not matter to later steps, and different operations never use the same resource.
 
-// An episode is the steps from the creation of a resource to its deletion, if no later step needs any of them.
+// An episode, in this package, is the range of steps from the creation of a resource to its deletion, if no later step
+// needs any of them.
 type episode struct{ first, last int }
 
 func (e episode) has(step int) bool { return e.first <= step && step <= e.last }
 
 var lastPlaceholder = regexp.MustCompile(`\$\{([^}|]*)[^}]*\}/?$`)
 
-// episodes returns the episodes of the journey that are not nested in another episode.
+// episodes returns the episodes of the journey that are not nested in another episode. all has the footprint of each
+// step: what it touches, and whose values it uses.
 func (j Journey) episodes(all []footprint) (found []episode) {
 	for last := len(j.Steps) - 1; last > 0; last-- {
 		name := lastPlaceholder.FindStringSubmatch(j.Steps[last].withoutQuery())
@@ -51,8 +53,8 @@ func belongsTo(episodes []episode, step int) bool {
 	return slices.ContainsFunc(episodes, func(e episode) bool { return e.has(step) })
 }
 
-// createsUser reports whether a step begins an episode in which a later step has other credentials. These are probably
-// the credentials of the user that it has created, although no placeholder says so.
+// createsUser reports whether step begins an episode that includes the step later, and later has other credentials.
+// These are probably the credentials of a user that step has created, although no placeholder says so.
 func (j Journey) createsUser(episodes []episode, step, later int) bool {
 	credentials := func(step int) []load.Header {
 		return slices.DeleteFunc(slices.Clone(j.Steps[step].Request.Headers), func(h load.Header) bool {
@@ -63,12 +65,13 @@ func (j Journey) createsUser(episodes []episode, step, later int) bool {
 		!slices.Equal(credentials(step), credentials(later))
 }
 
+// isPersonal reports whether a header may identify the user.
 func isPersonal(h load.Header) bool { return strings.Contains(h.Value, "${") || isAuthorization(h) }
 
 func isAuthorization(h load.Header) bool { return strings.EqualFold(h.Name, "Authorization") }
 
-// aimedAt returns the step with the resource and the credentials of another step. ok is false unless their paths begin
-// alike up to a placeholder, as /feeds/${a}/refresh and /feeds/${b} do.
+// aimedAt returns a copy of the step that uses the resource and the credentials of another step. ok is false unless
+// their paths begin alike up to a placeholder, as /feeds/${a}/refresh and /feeds/${b} do.
 func (s Step) aimedAt(other Step) (_ Step, ok bool) {
 	own, others := strings.Split(s.withoutQuery(), "/"), strings.Split(other.withoutQuery(), "/")
 	for i := range min(len(own), len(others)) {
@@ -101,7 +104,8 @@ func (j Journey) mayAim(first, second int) bool {
 	})
 }
 
-// ofAnyRows returns the footprint without the constants that tell rows apart.
+// ofAnyRows returns the footprint without the values in its SQL statements, so that it stands for any rows of its
+// tables.
 func (a footprint) ofAnyRows() footprint {
 	a.statements = slices.Clone(a.statements)
 	for i := range a.statements {

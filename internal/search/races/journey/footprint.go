@@ -10,13 +10,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// footprint is what a step touches.
+// footprint is what a step of a journey reads and writes, and what it depends on.
 type footprint struct {
 	route      string
 	handler    string // equal for steps that seem to run the same code
 	statements []dbwire.Statement
 	writes     bool
-	newCookie  bool // see Effect
+	newCookie  bool // the response sets a new cookie
 	logsIn     bool // see Step.mayLogIn
 	// mayWrite is also set for a POST that has only read: it may write in another order, as in write skew.
 	mayWrite bool
@@ -28,7 +28,7 @@ type footprint struct {
 }
 
 // mayRace reports whether sending two steps concurrently can lead to a finding. A read-only step cannot leave wrong
-// data, except in a cache.
+// data, except in a cache. With responses, a difference in the responses alone is a finding, too.
 func (a footprint) mayRace(b footprint, responses bool) bool {
 	return (a.writes || b.writes) && (a.mayWrite && b.mayWrite || responses ||
 		a.fillsCache && a.readsWritesOf(b) || b.fillsCache && b.readsWritesOf(a))
@@ -131,7 +131,7 @@ func distinct(list []string) []string { return slices.Compact(slices.Sorted(slic
 
 func isWrite(s dbwire.Statement) bool { return len(s.Written) > 0 }
 
-// likelihood estimates how likely two steps have a race.
+// likelihood estimates how likely two steps are to have a race. A lower result means more likely.
 func (a footprint) likelihood(b footprint) int {
 	switch {
 	case a.readsWritesOf(b) && b.readsWritesOf(a):

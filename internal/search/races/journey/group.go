@@ -18,16 +18,18 @@ type Group struct {
 	// Needs has the steps after the group's first step that are sent beforehand, because the group's last step depends
 	// on them.
 	Needs []string `json:"needs,omitempty"`
-	// Login has the steps that a second browser sends after Needs, to prepare its session for the last of Steps.
+	// Login has the steps that a second browser, a client with cookies of its own, sends after Needs, to prepare its
+	// session for the last of Steps.
 	Login []string `json:"login,omitempty"`
 	// Omits has the first and the last step of each episode that is not sent before the group. An episode is the steps
 	// from the creation of a resource to its deletion.
 	Omits [][2]string `json:"omits,omitempty"`
 	// Aimed says that the second step is sent for the resource of the first step, and with its credentials.
 	Aimed bool `json:"aimed,omitempty"`
-	// Variant changes the steps whose IDs have a suffix. It is nil unless the group is derived.
+	// Variant changes values in the requests of the steps whose IDs have a suffix. It is nil unless the group is
+	// derived, which means that it sends changed copies of a journey's step.
 	Variant *Variant `json:"variant,omitempty"`
-	// Reads has steps that are sent after the group, because they may show the memory of the service.
+	// Reads has steps that are sent after the group, because they may show the in-memory state of the service.
 	Reads []string `json:"reads,omitempty"`
 }
 
@@ -48,9 +50,9 @@ func (g Group) Name() string {
 	return strings.Join(g.Steps, ",")
 }
 
-// Family returns the name that related groups share. For a step with its variant, that is the name of the group that
-// sends copies of the step. For any other group, it is the group's own name. A twin, which sends a group's second
-// request from a second browser, has the family of that group.
+// Family returns the name that related groups share. For a group that sends a step and a variant of that step, it is
+// the name of the group that sends copies of the step. For any other group, it is the group's own name. A group keeps
+// its family if its second request is sent from a second browser.
 func (g Group) Family() string {
 	g = g.inOneBrowser()
 	if g.Variant != nil && g.Steps[0] == withoutSuffix(g.Steps[1]) {
@@ -86,7 +88,8 @@ func (g Group) Title() string {
 
 // Script is a group with its steps.
 type Script struct {
-	// Journeys run first, one step after the other. The last is the group's own, with only the steps that prepare it.
+	// Journeys run first, one step after the other. The last of them is the group's own journey, with only the steps
+	// that prepare the group.
 	Journeys     Journeys
 	Steps, Reads []Step
 }
@@ -94,8 +97,9 @@ type Script struct {
 // Preparation returns the steps of the group's own journey that are sent before it.
 func (s Script) Preparation() []Step { return s.Journeys[len(s.Journeys)-1].Steps }
 
-// Contents returns a text for each of Steps, which is equal for steps that ask for the same. It has the placeholders of
-// the requests, because two browsers fill them with different tokens. Deletions are equal whatever else they send.
+// Contents returns a text for each of Steps, which is equal for steps that make the same request. The text has the
+// request's placeholders and not their values, because two browsers fill them with different tokens. All deletions have
+// the same text.
 func (s Script) Contents() (contents []string) {
 	for _, step := range s.Steps {
 		content := "a deletion"
@@ -164,10 +168,11 @@ const (
 	NoRecovery
 	ResponsesDiffer
 	Unranked // The failure does not come from a comparison. The service may have crashed, for example.
-	// Disclosure is as serious as WrongData. It comes last, so that the other ranks keep their numbers.
+	// Disclosure means that a secret was handed out twice. It is as serious as WrongData. It and the next ranks come
+	// last only so that the other ranks keep their numbers.
 	Disclosure
-	DoubleGrant  // is as serious as Disclosure
-	ExtraSuccess // is as serious as Disclosure
+	DoubleGrant  // A one-time request has worked twice. It is as serious as WrongData.
+	ExtraSuccess // Conflicting requests have all succeeded. It is as serious as WrongData.
 )
 
 func (r Rank) String() string {
@@ -216,7 +221,8 @@ func (v Verdict) Send(g Group, description string) {
 	records.Broken.Send(key, description)
 }
 
-// encode leaves out the last orders until the verdict fits into a record.
+// encode returns the verdict as JSON. It leaves out the mismatches with the last serial orders until the text fits into
+// a record.
 func (v Verdict) encode() string {
 	const maxBytes = 1 << 20
 	text, _ := json.Marshal(v) // Encoding plain values cannot fail.

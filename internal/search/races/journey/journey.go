@@ -149,7 +149,7 @@ func withoutSuffix(id string) string {
 	return id
 }
 
-// freshSuffix follows the ID of a copy of a step that generates values of its own.
+// freshSuffix is appended to the ID of a copy of a step if the copy generates its own values, such as a new UUID.
 const freshSuffix = ":fresh"
 
 // generatesValues reports whether the step has a placeholder, such as ${uuid()}, whose value differs at each use.
@@ -207,15 +207,16 @@ func (s Step) provides(placeholder string) bool {
 // Scope has the values of a journey's placeholders while it runs. Generated values are the same in each run, except
 // for times.
 type Scope struct {
-	values    map[string]load.Value
-	second    []load.Value // second has what the steps of the second browser have provided, the latest last.
+	values map[string]load.Value
+	// Second has the values provided to the second browser, a separate session of the user; the latest last.
+	second    []load.Value
 	journey   string
 	shared    map[string]load.Value // shared has what journeys have provided, by "journey.name".
 	responses []response
 	generator generate.Iteration
 }
 
-// response is the status that a step has had.
+// response is the status of the response to a step.
 type response struct {
 	step   Step
 	status int
@@ -285,8 +286,8 @@ func (s *Scope) Fill(step Step) (load.Target, error) {
 	return filled, fmt.Errorf("no earlier response has a value for ${%s}", missing)
 }
 
-// FillAll returns the requests of a group. Copies of a step get the same generated values, as a repeated request has,
-// unless their IDs have a suffix.
+// FillAll returns the requests of a group. Copies of a step get the same generated values, as a retried request would,
+// unless their IDs have a suffix such as freshSuffix.
 func (s *Scope) FillAll(steps []Step) (requests []load.Target, err error) {
 	requests = make([]load.Target, len(steps))
 	for i, step := range steps {

@@ -12,9 +12,9 @@ import (
 type Effect struct {
 	Statements []dbwire.Statement
 	Wrote      bool // Wrote says that the SQL database has been changed, whatever the statements show.
-	Unseen     bool // Unseen says that the file of SQLite has changed although no statement that writes was announced.
+	Unseen     bool // Unseen says that the SQLite file has changed although no writing statement was observed.
 	NewCookie  bool // NewCookie says that the response has set a new cookie, or any cookie at a login.
-	// Repeatable says that the step was sent again, and Cached that it has then read less.
+	// Repeatable says that the step was sent a second time, and Cached that it made fewer reads the second time.
 	Repeatable, Cached bool
 }
 
@@ -28,9 +28,9 @@ func (e Effect) countReads() (count int) {
 // NoteRepetition records how many reads the step has made when it was sent again.
 func (e *Effect) NoteRepetition(reads int) { e.Repeatable, e.Cached = true, reads < e.countReads() }
 
-// Plan is the groups of a journey.
+// Plan lists the groups of requests that are sent concurrently for a journey.
 type Plan struct {
-	Groups []Group // Groups has the likeliest ones first.
+	Groups []Group // Groups is ordered by the likelihood of a race, the likeliest first.
 	// Omitted has the names of the selected groups that exceed a bound, and so are not in Groups.
 	Omitted     []string
 	Writers     int // Writers is the number of steps that write.
@@ -39,13 +39,13 @@ type Plan struct {
 	Incidental []string
 
 	journey    Journey
-	footprints []footprint // for each step of journey
-	episodes   []episode
+	footprints []footprint     // what each step of journey touches
+	episodes   []episode       // the ranges of steps from the creation of a resource to its deletion
 	positions  map[string]int  // of the steps, by their IDs
-	late       map[string]bool // by the name of a group
+	late       map[string]bool // the result of IsLate, by the name of a group
 }
 
-// IsLate reports whether a group should wait for the other groups of all journeys.
+// IsLate reports whether a group has a low priority, so that it is searched after the other groups of all journeys.
 func (p Plan) IsLate(g Group) bool { return p.late[g.Name()] || p.late[g.Family()] }
 
 // A Selector returns those names of groups that the user has selected.
@@ -63,27 +63,28 @@ const maxUnrelated, maxSimilar = 100, 2000
 // of a resource to its deletion). An episode may have left data behind, so a short journey is repeated in full.
 const maxRepeatedSteps = 16
 
-// The likelihoods of a race, from the highest.
+// The likelihoods of a race between two steps, from the highest to the lowest.
 const (
 	readsThenWrites = iota // Each request reads what the other one writes.
-	writesSameRows
-	writesTwice
-	oneWay // Only one request reads what the other one writes, or they share only their route.
-	otherEpisode
-	unrelated // The statements show no common data, but a view, a trigger or a cascade may hide some.
-	unlikely  // The steps belong to different tests of a suite, or one only does bookkeeping, such as a last-seen time.
+	writesSameRows         // Both requests write the same rows.
+	writesTwice            // A writing request is sent concurrently with itself.
+	oneWay                 // Only one request reads what the other one writes, or they share only their route.
+	otherEpisode           // The first step's resource is deleted before the second step.
+	unrelated              // The statements show no common data, but a view, a trigger or a cascade may hide some.
+	unlikely               // The steps are from different tests, or one only does bookkeeping (a last-seen time).
 )
 
-// candidate is a group by the positions of its steps.
+// candidate is a possible group: two steps, by their positions in the journey.
 type candidate struct {
 	first, second int
 	likelihood    int
 	earlier       int  // earlier is the number of likelier candidates with the same routes.
-	aimed         bool // See Group.
+	aimed         bool // The second step is sent for the first step's resource; see Group.Aimed.
 }
 
 // Plan returns the groups for the effects of the journey's steps: each writing step against itself, and each pair that
-// may write. What the statements seem to touch is an estimate, so it orders the pairs, and rules out none.
+// may write. What the statements seem to touch is only an estimate, so it decides the order of the pairs, but excludes
+// no pair.
 func (j Journey) Plan(effects []Effect, settings Settings, selected Selector) (p Plan) {
 	all := j.footprints(effects)
 	j.markMemory(all, effects, settings.Ignore)
@@ -117,6 +118,8 @@ func (p *Plan) add(g Group, c candidate) {
 	p.Groups, p.late[g.Name()] = append(p.Groups, g), c.earlier >= maxEarly || c.likelihood == unlikely
 }
 
+// candidates returns each writing step paired with itself, and the pairs of steps that may race, with their
+// likelihoods.
 func (p *Plan) candidates(effects []Effect, responses bool) (candidates []candidate) {
 	j, all := p.journey, p.footprints
 	for first, a := range all {
@@ -146,10 +149,10 @@ func (p *Plan) candidates(effects []Effect, responses bool) (candidates []candid
 	return candidates
 }
 
-// withinBounds returns the candidates that become groups, and sets Omitted. Pairs that are not selected have bounds of
-// their own, so that any pair is sent if it is selected alone.
+// withinBounds returns the candidates that become groups, and sets Omitted. Pairs that the user has selected are
+// counted apart from the other pairs, so that any pair is sent if it is selected alone.
 func (p *Plan) withinBounds(candidates []candidate, selected Selector) (kept []candidate) {
-	var names, twins []string
+	var names, twins []string // A twin is the same pair, sent from two browsers.
 	for _, c := range candidates {
 		name := p.journey.Steps[c.first].ID + "," + p.journey.Steps[c.second].ID
 		names, twins = append(names, name), append(twins, name+browserSuffix)

@@ -31,6 +31,7 @@ func journeysOf(t *testing.T, steps ...load.Step) Journeys {
 	return all
 }
 
+// everything is a Selector that selects all groups.
 func everything(names []string) map[string]bool {
 	selected := map[string]bool{}
 	for _, name := range names {
@@ -39,7 +40,7 @@ func everything(names []string) map[string]bool {
 	return selected
 }
 
-// effect reads statements of the form "VERB table [id]".
+// effect returns the Effect of a step that runs these database statements, each of the form "VERB table [id]".
 func effect(statements ...string) (e Effect) {
 	for _, text := range statements {
 		words, s := strings.Fields(text), dbwire.Statement{Text: text}
@@ -63,9 +64,9 @@ func TestPlan(t *testing.T) {
 	admin.Target.Headers, login.NewCookie = []load.Header{{Name: "Authorization", Value: "Bearer key"}}, true
 	for name, c := range map[string]struct {
 		steps    []load.Step
-		effects  []Effect
+		effects  []Effect // what each step does in the database
 		settings Settings
-		want     string
+		want     string // the groups in order; "a,b+c" sends a and b concurrently, and needs the step c first
 	}{
 		"other rows come last": {
 			steps: abcd[:2], effects: []Effect{effect("UPDATE x 1"), effect("UPDATE x 2")}, want: "a,a b,b a,b",
@@ -136,6 +137,8 @@ func TestEachPairOfWritersIsPlannedOrCounted(t *testing.T) {
 	require.Equal(t, last, p.Groups[len(p.Groups)-1].Name(), "a selected pair is sent")
 }
 
+// Steps that share a URL, as in GraphQL, are still different operations: each gets its groups and its Derivation. A
+// late group (IsLate) waits until the other groups have been searched.
 func TestOperationsWithOneURLAreAllPlannedAndDerived(t *testing.T) {
 	var steps []load.Step
 	var effects []Effect
@@ -149,6 +152,8 @@ func TestOperationsWithOneURLAreAllPlannedAndDerived(t *testing.T) {
 	require.True(t, p.IsLate(p.Groups[14]))
 }
 
+// The step "edit" takes its ID from a list, which may be empty until "add" has run. A probe against the service finds
+// that out, and the pair is then left out.
 func TestAPairWhoseIDComesFromAListIsProbed(t *testing.T) {
 	list := step("list", "/list", "id")
 	list.Target.Method = "GET"
@@ -202,6 +207,8 @@ func TestPlanOfATestSuite(t *testing.T) {
 	require.Equal(t, script.Steps[0].Request.Headers, script.Steps[1].Request.Headers)
 }
 
+// The marks end the service's start, an idle period, the earlier journeys and the one step. A statement that also
+// occurs in the idle period is background work.
 func TestEffectsLeaveOutBackgroundWork(t *testing.T) {
 	marks := []Mark{{At: 1}, {At: 3}, {At: 4}, {At: 9}}
 	at := func(at time.Duration, text string) dbwire.Statement { return dbwire.Statement{At: at, Text: text} }

@@ -11,16 +11,17 @@ type Gap struct {
 	What, Remedy string
 }
 
-// The remedies for a group that cannot be derived.
+// These are the remedies if no group can be derived from a step. A derived group sends variants of the step: the same
+// request with other values.
 const (
 	addVariant    = "no variant could be derived: add a step that sends one"
 	approachLimit = "repeating reaches none: if there is one, add steps that leave room for only one more"
 )
 
-// Probe says how the service has responded to a trial of a candidate for a group.
+// Probe is the result of trying a candidate for a group against the service, before the search.
 type Probe struct {
 	Candidate Group
-	Accepted  int  // how often in a row it has accepted the variant of a derived group
+	Accepted  int  // how many times in a row the service has accepted the variant of a derived group
 	Works     bool // the step has the same effect from each of two browsers; see Plan.Twins
 	// NeedsFirst says that the second request of a pair can be prepared only after the first one.
 	NeedsFirst bool
@@ -30,8 +31,8 @@ type Probe struct {
 const maxProbedPairs = 50
 
 // WithoutDependent returns the groups without the pairs whose second request needs a value of the first, although no
-// placeholder says so: its ID comes from a list that has no element until the first request adds one. probe gets
-// selected pairs with the same first step.
+// placeholder says so: its ID comes from a list that has no element until the first request adds one. To find these
+// pairs, it calls probe with selected pairs that have the same first step.
 func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) []Group {
 	var names []string
 	for _, g := range p.Groups {
@@ -47,7 +48,7 @@ func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) [
 	isDependent := map[string]bool{}
 	for _, pairs := range suspects {
 		if !slices.ContainsFunc(pairs, func(g Group) bool { return !p.IsLate(g) }) {
-			continue // A late pair may get no time at all, so it is not worth a start of the service.
+			continue // Late pairs are searched last and may get no time, so they are not worth a start of the service.
 		}
 		for chunk := range slices.Chunk(pairs, maxProbedPairs) {
 			for _, result := range probe(chunk) {
@@ -58,7 +59,8 @@ func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) [
 	return slices.DeleteFunc(slices.Clone(p.Groups), func(g Group) bool { return isDependent[g.Name()] })
 }
 
-// mayList reports whether one of some steps provides a value, and may read a row that an earlier step has inserted.
+// mayList reports whether one of the steps ids provides a value, and may read a row that was inserted by the step at
+// the index earlier.
 func (p Plan) mayList(earlier int, ids []string) bool {
 	a := p.footprints[earlier].ofAnyRows()
 	return slices.ContainsFunc(ids, func(id string) bool {

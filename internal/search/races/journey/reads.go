@@ -8,12 +8,16 @@ import (
 // This file selects Group.Reads: the steps whose responses may show the service's in-memory state. Responses that come
 // from the databases add nothing, because the tables are compared directly.
 
-// OnlyShows reports whether a step can be sent again at any time: it is a GET that provides no value, such as a token.
+// OnlyShows reports whether a step can be sent again at any time: it is a GET whose response provides no value, such as
+// a token, to later steps.
 func (s Step) OnlyShows() bool { return s.Request.Method == "GET" && len(s.Request.Provide) == 0 }
 
-// markMemory marks the steps that may respond from the service's memory: steps that read less when sent again, and
-// steps that show a written resource without reading its tables. Other steps without reads are not marked: a health
-// check may show the size of a pool, which rightly differs after concurrent requests.
+// markMemory sets showsMemory for the steps that may respond from the service's memory. all has the footprint of each
+// step: what the step reads and writes.
+//
+// It marks the steps that read less from the databases when they are sent again, and the steps that show a written
+// resource without reading its tables. Other steps without database reads are not marked: a health check may show the
+// size of a pool, which rightly differs after concurrent requests.
 func (j Journey) markMemory(all []footprint, effects []Effect, ignored []string) {
 	// If SQLite's statements cannot be observed, every step would seem to respond without a read.
 	isUnseen := slices.ContainsFunc(effects, func(e Effect) bool { return e.Unseen })
@@ -33,8 +37,8 @@ func (a footprint) isWrittenBy(b footprint) bool {
 	return b.writes && (strings.HasPrefix(own, other) || strings.HasPrefix(other, own))
 }
 
-// laterReads returns the first few steps that may show the service's memory, from a group's first step on. Each URL
-// occurs once.
+// laterReads returns the IDs of the first few steps that may show the service's memory, beginning at the first step of
+// the candidate group c. Each URL occurs once.
 func (j Journey) laterReads(c candidate, all []footprint) (ids []string) {
 	const maxReads = 4
 	urls := map[string]bool{}

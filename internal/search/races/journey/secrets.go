@@ -26,15 +26,15 @@ func (all Journeys) AddSecrets(to *redact.Secrets) {
 	}
 }
 
-// isLiteralCredential reports whether a field has a literal credential as its value. No Variant may copy such a value,
-// because variants are stored in failure files.
+// isLiteralCredential reports whether the value of a field is a credential that is written out, and not a placeholder.
+// No Variant (a changed copy of a request) may copy such a value, because variants are stored in failure files.
 func isLiteralCredential(field, value string) bool {
 	value = plain(value)
 	return redact.IsCredential(path.Base(field), value) && !redact.IsCommon(value) && !strings.Contains(value, "${")
 }
 
-// declaringSecrets returns the script with secrets in the place of the credentials in its data and its requests. A
-// default such as "admin" stays.
+// declaringSecrets returns a copy of the script in which the credentials in its data and its requests are replaced by
+// placeholders, such as ${secrets.NAME}. A common default such as "admin" stays.
 func (s Script) declaringSecrets() Script {
 	d := declarer{Variables: redact.Variables{KeepsCommon: true}}
 	for _, j := range s.Journeys {
@@ -88,7 +88,8 @@ func (d *declarer) steps(all []Step) []Step {
 	return all
 }
 
-// header returns the value of a header. A basic login becomes a secret that the script computes from its password.
+// header returns the value of a header with its credentials replaced. The encoded login of Basic authentication becomes
+// a secret of its own, which the script computes from the password.
 func (d *declarer) header(h load.Header) string {
 	login, isBasic := redact.Login(h.Value)
 	if !isBasic {

@@ -27,11 +27,12 @@ type Settings struct {
 	File    string   `json:"file"`    // File is the job file, relative to the working folder.
 	Program string   `json:"program"` // Program is the folder of a main package, or an installed program.
 	Args    []string `json:"args,omitempty"`
-	Files   []string `json:"files,omitempty"` // what a Go service sees in place of the working folder
+	Files   []string `json:"files,omitempty"` // the files that a Go service sees in place of the working folder
 	// Nodes has programs that the service calls, each as HOST=FOLDER. A HOST alone responds with 200.
 	Nodes     []string `json:"nodes,omitempty"`
-	Instances int      `json:"instances"`
-	// Ignore has tables, columns, calls and keys that are not compared. A key of Redis has RedisPrefix in front.
+	Instances int      `json:"instances"` // how many instances of the service run
+	// Ignore has the tables, columns, calls to other hosts and Redis keys that are not compared with the serial orders.
+	// A Redis key begins with RedisPrefix.
 	Ignore    []string      `json:"ignore,omitempty"`
 	Quiet     time.Duration `json:"quiet_ns,omitempty"`  // Quiet is the argument of cluster.QuietPeriod, or 0.
 	Responses bool          `json:"responses,omitempty"` // Responses makes a run fail even if only responses differ.
@@ -39,7 +40,7 @@ type Settings struct {
 	// not.
 	MailTLS bool `json:"mail_tls,omitempty"`
 
-	// These decide only which groups and runs there are.
+	// These settings decide only which groups and runs there are, so failure files omit them.
 	Orders     int      `json:"-"` // A group gets at most this many orders of its statements.
 	Copies     int      `json:"-"` // A step is sent this many times at once.
 	Idempotent []string `json:"-"` // The steps with these IDs are repeated under faults.
@@ -173,7 +174,7 @@ type Recorded struct {
 	Group Group `json:"group"`
 }
 
-// RecordedIn returns what a failure file has recorded.
+// RecordedIn returns the settings and the group that a failure file has recorded.
 func RecordedIn(file explore.File) (Recorded, error) {
 	r := Recorded{Settings: Settings{Copies: 2}}
 	err := settings.Decode(settings.Read(file.Config).Races, &r)

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// SpecVariable is the environment variable with the path of the driver's Spec, a file of JSON.
+// SpecVariable is the environment variable with the path of the driver's Spec, a file of JSON. The driver is the test
+// program that sends a journey's requests to the service.
 const SpecVariable = "WINDTUNNEL_JOURNEY"
 
 // GroupVariable is the environment variable with the driver's only test: a JSON list of Groups that have the same first
@@ -32,7 +33,8 @@ const (
 	ManyGroups Ordering = "groups"
 	// RandomGroups is ManyGroups with random delays in place of orders.
 	RandomGroups Ordering = "random"
-	// Probing sends no group. It finds out which derived groups the service accepts: see Group.Fit.
+	// Probing sends no group. It finds out whether the service accepts the changed copies of steps that some groups
+	// would send: see Group.Fit.
 	Probing Ordering = "probing"
 )
 
@@ -74,9 +76,9 @@ func (s Spec) HasOnlyRedis() bool {
 // step.
 type Mark struct {
 	At        time.Duration `json:"-"` // At is the virtual time since the run began.
-	Wrote     bool          // See Effect.
-	Unseen    bool
-	NewCookie bool
+	Wrote     bool          // the SQL database has changed during the period
+	Unseen    bool          // the SQLite file has changed, but no writing statement was observed
+	NewCookie bool          // the response has set a new cookie
 	// Again marks the end of a repetition of the latest step, which may have Failed. See CutRepetitions.
 	Again, Failed bool
 }
@@ -101,7 +103,8 @@ func CutRepetitions(all []Mark, statements []dbwire.Statement) (marks []Mark, _ 
 	return marks, statements, again
 }
 
-// The texts of a records.Resumed, which ends a pause of the database during which the driver has sent two requests.
+// The driver pauses the database and sends two requests, to find out whether the service handles them concurrently.
+// These are the texts of the records.Resumed that ends the pause. "Guest" here means a visitor who is not logged in.
 const (
 	SameSession   = ""               // Both requests have had the user's cookies.
 	WithGuest     = "guest"          // The second request has had no cookies.
@@ -111,7 +114,7 @@ const (
 // FirstStepMark is the index of the mark that ends the first step.
 const FirstStepMark = 3
 
-// SettleTime follows each step that is sent alone, for the work that the service does after its response.
+// SettleTime is the wait after each step that is sent alone, for the work that the service does after its response.
 const SettleTime = time.Second
 
 // Wait returns the time between the response to a step that is sent alone, and the next step.
@@ -120,7 +123,7 @@ func (s Step) Wait() time.Duration { return max(SettleTime, s.Pause) }
 // IgnoredWork returns the statements that write only ignored tables, and that the service has sent only after its
 // responses, such as a buffered log's inserts. Like the statements of Idle, they count as background work.
 func (j Journey) IgnoredWork(marks []Mark, statements []dbwire.Statement, ignored []string) (late []dbwire.Statement) {
-	const linger = 20 * time.Millisecond // Statements that begin sooner after a response are ordered by the sequencer.
+	const linger = 20 * time.Millisecond // Statements that begin sooner after a response count as part of the request.
 	isCompared := func(table string) bool {
 		return !slices.ContainsFunc(ignored, func(pattern string) bool {
 			matches, _ := path.Match(pattern, table) // A pattern with an error matches nothing.

@@ -9,11 +9,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
+// IgnoredWork returns background work: writes that come after the response, and change only tables that the user
+// ignores.
 func TestOnlyLateWritesOfIgnoredTablesAreIgnoredWork(t *testing.T) {
 	const responded, late = time.Second, 1500 * time.Millisecond
 	insert := func(at time.Duration, table string) dbwire.Statement {
 		return dbwire.Statement{At: at, Text: "INSERT INTO " + table, Access: dbwire.Access{Written: []string{table}}}
 	}
+	// The marks end the service's start, an idle period, the journeys that run first, and the only step.
 	marks := []Mark{{}, {}, {}, {At: responded + SettleTime}}
 	statements := []dbwire.Statement{
 		insert(late, "audit_log"), insert(late, "stock"), insert(responded, "audit_keys"), insert(late, "audit_keys"),

@@ -9,7 +9,8 @@ import (
 )
 
 // Symptom is what a client sees in a run with a finding, but in no serial order. It is zero if only the data shows the
-// finding.
+// finding. The shell script that reproduces a finding with curl sends the requests in rounds, and looks for the symptom
+// in each round.
 type Symptom struct {
 	Statuses    []int // the statuses of the responses, sorted; 0 for a request without a response
 	EqualBodies bool  // whether the first two responses must also be equal, as with one number for two invoices
@@ -26,6 +27,7 @@ func SymptomOf(responses []equivalence.Response, v equivalence.Verdict) Symptom 
 	}
 	areEqual := func(all []equivalence.Response) bool { return len(all) > 1 && all[0].Text == all[1].Text }
 	statuses := statusesOf(responses)
+	// alike has the serial orders with the same statuses as this run.
 	alike := slices.DeleteFunc(slices.Clone(v.SerialResponses), func(serial []equivalence.Response) bool {
 		return !slices.Equal(statusesOf(serial), statuses)
 	})
@@ -33,7 +35,7 @@ func SymptomOf(responses []equivalence.Response, v equivalence.Verdict) Symptom 
 	case v.Finding == equivalence.NoOrder && slices.ContainsFunc(responses, isRefusal) && len(alike) == 0 &&
 		!slices.ContainsFunc(v.SerialResponses, func(serial []equivalence.Response) bool {
 			return countRefusals(serial) > countRefusals(responses)
-		}): // A corrected service may refuse one of two concurrent requests, too.
+		}): // This is no symptom: a corrected service may refuse one of two concurrent requests, too.
 	case v.Finding == equivalence.ServerError, len(v.SerialResponses) > 0 && len(alike) == 0:
 		return Symptom{Statuses: statuses}
 	case len(alike) > 0 && areEqual(responses) && !slices.ContainsFunc(alike, areEqual):

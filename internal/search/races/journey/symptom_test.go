@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
+// A Symptom is what a client sees in a concurrent run but in no serial order: the statuses, or two equal bodies. It is
+// zero if the responses show nothing of that kind.
 func TestASymptomOccursInNoSerialOrder(t *testing.T) {
 	type responses = []equivalence.Response
 	one, two := equivalence.Response{Status: 200, Text: "1"}, equivalence.Response{Status: 200, Text: "2"}

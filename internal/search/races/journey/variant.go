@@ -14,14 +14,15 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// Variant says how a request differs from its step. A field is named by where it is, as "json/user/bio", "form/bio",
-// "query/page" or "path/2". Values are as the request has them: JSON, or escaped for a URL.
+// Variant says how a request differs from its step, the journey's original request. A field is named by where it is, as
+// "json/user/bio", "form/bio", "query/page" or "path/2". Values are encoded as in the request: as JSON, or escaped for
+// a URL.
 type Variant struct {
 	Set  map[string]string `json:"set,omitempty"`  // An empty value removes the field.
-	Vary []string          `json:"vary,omitempty"` // These fields then get another value in each repetition.
+	Vary []string          `json:"vary,omitempty"` // These fields get another value in each repetition, after Set.
 	// Replace has the name of a placeholder, and the name that takes its place in the URL and the body.
 	Replace [2]string `json:"replace,omitzero"`
-	// Tries is how often a candidate is sent to see what the service accepts.
+	// Tries is how many times in a row the variant is sent before the search, to see how often the service accepts it.
 	Tries int `json:"tries,omitempty"`
 }
 
@@ -49,7 +50,7 @@ func (v Variant) Of(s Step, n int) Step {
 
 var (
 	lastNumber = regexp.MustCompile(`^([^%\\]*?)(\d{1,15})(\D*)$`) // Digits may also be part of an escape.
-	endOfName  = regexp.MustCompile(`@|%40|"?\]?$`)
+	endOfName  = regexp.MustCompile(`@|%40|"?\]?$`)                // where vary inserts letters
 )
 
 // vary returns the nth alternative value of the same form: a larger number, a later date, or a longer name or address.
@@ -137,6 +138,7 @@ func (s Step) with(field, value string) Step {
 	return s
 }
 
+// withPair sets a parameter of a query or form, or removes it if the value is empty.
 func withPair(text, name, value string) string {
 	pairs := slices.DeleteFunc(strings.Split(text, "&"), func(pair string) bool {
 		return pair == "" || strings.HasPrefix(pair, name+"=")
@@ -147,6 +149,7 @@ func withPair(text, name, value string) string {
 	return strings.Join(pairs, "&")
 }
 
+// withMember sets the member at a path such as "user/bio" in a JSON object, or removes it if the value is empty.
 func withMember(document []byte, path, value string) []byte {
 	var object map[string]json.RawMessage
 	if json.Unmarshal(document, &object) != nil || object == nil {

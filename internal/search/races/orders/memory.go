@@ -14,11 +14,15 @@ import (
 // cause must be the memory of the service, such as a cache that an earlier order has filled.
 type histories []requestHistory
 
+// requestHistory has the statements of one request. A label names the verb and the tables of a statement, and a
+// footprint is the data that the statement reads and writes.
 type requestHistory struct {
-	labels     map[string][]string            // each distinct list of the labels of its steps, by their concatenation
+	// The distinct sequences of labels that the request has sent, keyed by the joined labels.
+	labels     map[string][]string
 	footprints map[string]footprint.Footprint // by label
 }
 
+// add records the steps of one order.
 func (h *histories) add(steps []Step, requests int) {
 	for len(*h) < requests {
 		*h = append(*h, requestHistory{map[string][]string{}, map[string]footprint.Footprint{}})

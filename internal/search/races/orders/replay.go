@@ -9,9 +9,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// A failure file stores an order as choices: a choice that turns the ordering on, a choice that adds the steps of the
-// clock, and a choice for each preemption and deferred commit. The last two kinds are named after their statements, so
-// they still apply after an edit adds statements for other tables to a request.
+// An order is one interleaving of the database statements of concurrent requests. A failure file stores it as choices:
+// a choice that turns the ordering on, a choice that makes each request's reading of the clock a step too, and a choice
+// for each preemption and deferred commit. The last two kinds are named after their statements, so they still apply
+// after an edit adds statements for other tables to a request.
 
 // enabling returns the choice that says whether a run is ordered. Its value is the version of this encoding.
 func enabling() choice.Choice {
@@ -55,6 +56,7 @@ func (q questions) deferral(statement string) choice.Choice {
 	}
 }
 
+// choicesOf returns the choices that reproduce the order with the given steps.
 func choicesOf(steps []Step) map[string]int {
 	choices, asked := map[string]int{enabling().Key(): 1}, questions{}
 	for i, step := range steps {
@@ -80,10 +82,11 @@ func Replay(chooser choice.Chooser) Director {
 	return replay{chooser, questions{}, chooser.Choose(clock()) != 0}
 }
 
+// replay is a Director that follows recorded choices.
 type replay struct {
 	chooser choice.Chooser
 	asked   questions
-	clock   bool
+	clock   bool // whether readings of the clock are steps of the order
 }
 
 func (replay) Started()                       {}

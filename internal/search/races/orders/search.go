@@ -17,17 +17,18 @@ const (
 	maxBoundedRuns = 48
 	// maxRestarts allows for statements that a service sends only once, such as those that fill a cache.
 	maxRestarts = 2
-	maxNodes    = 200_000
-	maxSuspects = 8
+	maxNodes    = 200_000 // the maximum size of the tree of orders
+	maxSuspects = 8       // A further suspect stops the search.
 )
 
 // Search is the Director that runs all orders of a group, in one cluster after another.
 //
 // The data is restored between the orders, but not the memory of the service. So in each cluster the group begins and
-// ends with a serial order, its controls. Both must have the data of the serial runs, and the same statements as far as
-// these conflict.
+// ends with a serial order; these two orders are the cluster's controls. Both must leave the same data as the group's
+// serial runs, and must send the same statements, counting only statements that may conflict. Otherwise the service's
+// memory has affected the orders.
 type Search struct {
-	Requests int
+	Requests int // the number of requests in the group
 	Limit    int // the most orders that the search runs
 	// FillsCache says that a request is known to leave data in the memory of the service, which later orders find.
 	FillsCache bool
@@ -36,27 +37,27 @@ type Search struct {
 	Suspects  []Suspect
 	// Tainted says that something was seen that may come from the reuse of a cluster, or may affect later orders.
 	Tainted    bool
-	Random     []string // see control.Judgement
-	Unjudged   string   // see control.Judgement
+	Random     []string // the columns that may have any value, because the serial runs differ in them
+	Unjudged   string   // why the comparison cannot tell whether the data is right; empty if it can
 	SharesData bool     // two of the requests have had conflicting statements
 
 	tree           *tree // nil until the first order, in which the requests take turns, has run
-	bound          Bound
+	bound          Bound // why some orders may not be run; empty if no reason is known
 	stopped        bool
 	runs, restarts int
-	touched        footprint.Footprint
-	histories      histories
-	deferred       []string // the labels of the statements whose commits are steps
-	clock          bool     // the requests share data and store times, so it may matter who reads the clock first
-	undeferrable   bool     // another request may come between an Undeferrable statement and its commit
-	differing      int      // the number of orders in which only responses differ
-	noisy          bool     // responses differ in a control, too
-	unambiguous    bool     // some order has had Trace.Ambiguous unset
+	touched        footprint.Footprint // what all requests have touched so far
+	histories      histories           // detects effects of the service's memory
+	deferred       []string            // the labels of the statements whose commits are separate steps
+	clock          bool                // the requests share data and store times, so clock reads are ordered
+	undeferrable   bool                // another request may come between an Undeferrable statement and its commit
+	differing      int                 // the number of orders in which only responses differ
+	noisy          bool                // responses differ in a control, too
+	unambiguous    bool                // in some order, it was clear which writes belong to the requests
 
 	// These belong to the current cluster.
 	phase   phase
-	opening []Step
-	lived   int
+	opening []Step // the steps of the opening serial order
+	lived   int    // the number of orders that the cluster has explored
 	walk    *walk  // nil unless an order of the tree is running
 	running []Step // the steps of the current order so far
 }
@@ -65,10 +66,10 @@ type Search struct {
 type phase int
 
 const (
-	closed phase = iota
-	opening
-	exploring
-	closing
+	closed    phase = iota // nothing: the cluster has not started, or is done
+	opening                // the first serial order
+	exploring              // the concurrent orders
+	closing                // the last serial order
 )
 
 // Suspect is an order with a finding, which a new cluster has yet to confirm.
@@ -77,7 +78,7 @@ type Suspect struct {
 	Choices map[string]int
 }
 
-// Distinct returns the number of classes of orders that were run.
+// Distinct returns the number of orders that were run, counting equivalent orders once.
 func (s *Search) Distinct() int {
 	if s.tree == nil || s.bound == Memory {
 		return 0
@@ -120,7 +121,8 @@ func (s *Search) Bound() Bound {
 	return ""
 }
 
-// Stop ends the search with a bound. If the search already has a bound, that bound is kept, as it is the likely cause.
+// Stop ends the search with a bound, the reason why some orders were not run. If the search already has a bound, that
+// bound is kept, as it is the likely cause.
 func (s *Search) Stop(b Bound) {
 	s.stopped, s.bound, s.Tainted = true, cmp.Or(s.bound, b), s.Tainted || b != TooLong
 }
@@ -231,6 +233,7 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 	s.walk, s.running = nil, nil
 }
 
+// noteBounds records the reasons that an order gives why the search may be incomplete.
 func (s *Search) noteBounds(t Trace, j control.Judgement) {
 	s.bound, s.unambiguous = cmp.Or(s.bound, t.Bound), s.unambiguous || !t.Ambiguous
 	s.Tainted = s.Tainted || t.Bound == Background || t.WritesLate || j.Unchecked
@@ -272,6 +275,7 @@ func (s *Search) labels(steps []Step) (labels []string) {
 	return labels
 }
 
+// explore takes the result of a concurrent order, and plans further orders from it.
 func (s *Search) explore(t Trace, j control.Judgement) {
 	s.runs, s.lived = s.runs+1, s.lived+1
 	if j.Key != "" {

@@ -63,7 +63,8 @@ func (p program) run(pick Picker) (steps []Step, class string) {
 	}
 }
 
-// bruteForce adds the classes of all orders that begin with some requests.
+// bruteForce adds to classes the equivalence class of each order that begins with prefix, a list of the requests that
+// take the first steps.
 func (p program) bruteForce(prefix []int, classes map[string]bool) {
 	taken := slices.Clone(prefix)
 	_, class := p.run(func(steps []Step, enabled []int) int {
@@ -78,7 +79,7 @@ func (p program) bruteForce(prefix []int, classes map[string]bool) {
 	classes[class] = true
 }
 
-// exhaust runs a search in clusters of five orders.
+// exhaust runs a search to its end. After every five orders, the search continues as if in a newly started cluster.
 func exhaust(requests, limit int, run func(Picker) (Trace, control.Judgement)) *Search {
 	s := &Search{Requests: requests, Limit: limit, Continues: func(runs int) bool { return runs < 5 }}
 	for s.HasMore() {
@@ -117,7 +118,7 @@ func TestTheSearchRunsEachEquivalenceClassOfOrdersOnce(t *testing.T) {
 
 func TestASearchAffectedByClusterReuseDoesNotClaimAllOrders(t *testing.T) {
 	for _, test := range []struct {
-		want   Bound
+		want   Bound // why the search may have missed some orders
 		change func(run int, t *Trace, j *control.Judgement)
 	}{
 		{TooMany, func(int, *Trace, *control.Judgement) {}},
@@ -150,6 +151,8 @@ func TestStoredChoicesRepeatAnOrderAfterAnEdit(t *testing.T) {
 	require.Nil(t, Replay(choice.NewSeeded(1)))
 }
 
+// A deferred commit is a step of its own, apart from its write. That matters only for a table that another request
+// writes, too.
 func TestOnlyCommitsThatMayMatterAreDeferredAndStored(t *testing.T) {
 	write := func(request int, label, table string) Step {
 		return Step{

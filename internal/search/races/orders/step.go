@@ -20,12 +20,12 @@ import (
 // Step lets one request continue until its next statement has run or is blocked, or until it ends.
 type Step struct {
 	Request   int
-	Enabled   []int  // the requests that could have taken this step, sorted
-	Label     string // the verb and the tables of the statement, or empty
-	Footprint footprint.Footprint
-	After     []int // the indexes of steps that have unblocked the request
-	// Caveat becomes the Bound of the search if the step conflicts with another request. The caveat Timed does so only
-	// if both requests have it.
+	Enabled   []int               // the requests that could have taken this step, sorted
+	Label     string              // the verb and the tables of the statement, or empty
+	Footprint footprint.Footprint // the data that the statement reads and writes
+	After     []int               // the indexes of steps that have unblocked the request
+	// Caveat is a reason to doubt that all orders are found. It becomes the Bound of the search if the step conflicts
+	// with a step of another request. The caveat Timed does so only if both requests have it.
 	Caveat Bound
 	Commit Commit
 }
@@ -43,7 +43,8 @@ const (
 // ClockLabel is the label of a step that lets a request read the time, and ends before its statement arrives.
 const ClockLabel = "clock"
 
-// A Picker returns which of the enabled requests takes the next step. The steps that it gets are final.
+// A Picker returns which of the enabled requests takes the next step. steps are the steps so far, which will not change
+// any more.
 type Picker func(steps []Step, enabled []int) int
 
 // Trace is an order that has ended.
@@ -51,12 +52,15 @@ type Trace struct {
 	Steps      []Step
 	Bound      Bound
 	Overlapped bool // two requests have had statements under way at once
-	// Ambiguous says that a write which the idle service also sends has come while a request was running.
+	// Ambiguous says that a write may or may not belong to a request: it has come while the request was running, but
+	// the idle service sends the same write.
 	Ambiguous bool
-	// Lacking says that a request has so far left out a statement that it had sent in a new cluster. An earlier group
-	// may have changed the memory of the service.
+	// Lacking says that a request has so far left out a statement that it had sent in a newly started cluster. A
+	// cluster is the simulated service with its databases. An earlier group in this cluster may have changed the
+	// service's memory.
 	Lacking bool
-	// WritesLate says that the service writes after its responses, for which serial runs in its cluster do not wait.
+	// WritesLate says that the service writes after its responses, and that the serial runs in its cluster do not wait
+	// for these writes.
 	WritesLate bool
 }
 
@@ -78,7 +82,7 @@ type Director interface {
 // Bound says why some orders may not have been run. It is empty if there is no such reason.
 type Bound string
 
-// The bounds. The manual explains each.
+// The bounds. Their texts are shown to the user.
 const (
 	Memory      Bound = "the service keeps state outside its databases"
 	Waiting     Bound = "a request waits within the service"

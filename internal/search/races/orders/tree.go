@@ -8,9 +8,10 @@ import (
 // This file has dynamic partial-order reduction with source sets and sleep sets (Abdulla, Aronis, Jonsson and Sagonas,
 // POPL 2014). It keeps the whole tree, so that it can take the branches with the fewest preemptions first.
 
+// tree is the state of the search: each path from its root is the beginning of an order.
 type tree struct {
-	open     []branch
-	distinct int // the number of classes that were run
+	open     []branch // the branches that have yet to run
+	distinct int      // the number of equivalence classes of orders that were run
 	nodes    int
 }
 
@@ -35,7 +36,7 @@ func (n *node) isAsleep(request int) bool {
 	return slices.ContainsFunc(n.asleep, func(s Step) bool { return s.Request == request })
 }
 
-// walk is an order that is running.
+// walk is an order that is running. It repeats the steps that lead to its branch, and then extends the tree.
 type walk struct {
 	branch
 	tree      *tree
@@ -46,7 +47,7 @@ type walk struct {
 	redundant bool    // whether all enabled requests are asleep, so other branches cover the rest
 }
 
-// next takes one of the open branches.
+// next removes the open branch with the fewest preemptions, and returns a walk for it.
 func (t *tree) next() *walk {
 	b := slices.MinFunc(t.open, func(a, b branch) int { return cmp.Compare(a.preemptions, b.preemptions) })
 	t.open = slices.DeleteFunc(t.open, func(other branch) bool { return other == b })
@@ -59,7 +60,7 @@ func (t *tree) next() *walk {
 	return w
 }
 
-// pick is the Picker of the walk.
+// pick is the Picker of the walk: it returns which of the enabled requests takes the next step.
 func (w *walk) pick(steps []Step, enabled []int) int {
 	w.follow(steps)
 	request := w.request

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// An ORM sends many statements, and names every column in each. The page folds them, so that the racing pair is on the
-// first screen. Nothing is left out: a click opens a fold.
+// An ORM sends many statements, and names every column in each. The HTML report of a race folds (collapses) them, so
+// that the two racing statements are on the first screen. Nothing is left out: a click expands what is folded.
 
 // section is some consecutive statements.
 type section struct {

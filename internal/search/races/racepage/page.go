@@ -42,6 +42,7 @@ type request struct {
 	Text, Response string
 }
 
+// event is a statement with its times, as the page shows it.
 type event struct {
 	narrative.Statement
 	Time, Until string // when the statement arrived and got its reply, counted from the first statement
@@ -55,8 +56,8 @@ type table struct {
 }
 
 type row struct {
-	Run     string
-	IsWrong bool
+	Run     string          // describes the run: "concurrently", or a serial order
+	IsWrong bool            // the row belongs to the failing run
 	Cells   []string        // nil if the run lacks the row
 	Differs map[string]bool // by column
 }
@@ -92,6 +93,8 @@ func New(f explain.Finding, script journey.Script, v journey.Verdict) Page {
 	return p
 }
 
+// addDifference adds a difference in a response or a row. how describes the failing run, and otherwise describes the
+// serial order with which it is compared.
 func (p *Page) addDifference(d equivalence.Difference, how, otherwise string) {
 	if d.Table == "" {
 		p.Responses = append(p.Responses, d.Describe(how, otherwise))

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-func TestThePageHasWholeStatementsAndRowsAsText(t *testing.T) {
+// The HTML page shows long SQL statements without truncation, and escapes statements and rows.
+func TestThePageShowsStatementsAndRowsInFullAndEscaped(t *testing.T) {
 	long := "UPDATE t SET note = '<script>" + strings.Repeat("x", 500) + "'"
 	f := explain.Finding{Statements: &narrative.Statements{OfRequests: []narrative.Statement{
 		{Request: 1, Text: "SELECT n FROM t"}, {Request: 2, Text: long, Races: true},

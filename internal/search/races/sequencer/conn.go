@@ -17,7 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
 )
 
-// conn is a connection of the service to a database, or to a stand-in (the fake of an external host).
+// conn is a connection of the service to a database, or to a stand-in (the fake of an external host). The Sequencer
+// orders the service's statements by holding back their replies. An exchange is a statement, or several that were sent
+// together, until its reply is released. A footprint is the tables and columns that something reads or writes.
 type conn struct {
 	q      *Sequencer
 	id     uint64
@@ -25,16 +27,16 @@ type conn struct {
 	log    *dbwire.Log // nil for a stand-in
 
 	decoder  *dbwire.Connection
-	open     *dbwire.Transaction // nil outside of a transaction of SQL
-	divided  *dbwire.Transaction // the value of open at the latest call of divide
-	tx       footprint.Transaction
-	awaited  *dbwire.Statement   // the latest statement, until it has its reply
-	poll     *dbwire.Statement   // a statement that the idle service also sends, until it has its reply
-	polled   footprint.Footprint // the footprint of poll
-	exchange *exchange           // the exchange whose replies are held; nil while replies pass
+	open     *dbwire.Transaction   // nil outside of a transaction of SQL
+	divided  *dbwire.Transaction   // the value of open at the latest call of divide
+	tx       footprint.Transaction // the locks and the snapshot of the open transaction
+	awaited  *dbwire.Statement     // the latest statement, until it has its reply
+	poll     *dbwire.Statement     // a periodic statement, which the idle service also sends, until its reply
+	polled   footprint.Footprint   // the footprint of poll
+	exchange *exchange             // the exchange whose replies are held; nil while replies pass
 
-	translate func([]byte) []byte // see dbwire.Deferred; nil before the first deferred commit
-	removed   uint64              // bytes that translate has removed, and that the client has not confirmed
+	translate func([]byte) []byte // rewrites replies after a statement was split from its commit; else nil
+	removed   uint64              // bytes that translate has removed, which the server still waits to see acknowledged
 }
 
 // defaultIsolation stands for the level in the catalog, which is read after the service has connected.
@@ -48,7 +50,7 @@ func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
 	case p.Kind == shm.FrameDial:
 		q.noteDial(p)
 	case c == nil, p.IsDatagram():
-	case p.Kind == shm.FrameTaken:
+	case p.Kind == shm.FrameTaken: // The sender acknowledges that it has read p.Port bytes.
 		if p.Sender != c.server {
 			p.Port, c.removed = p.Port+c.removed, 0
 		}
@@ -62,7 +64,7 @@ func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
 			return
 		}
 	case p.Kind == shm.FrameData && c.log == nil && c.exchange != nil && c.exchange.rest != nil:
-		head := c.exchange.rest // The body of a call must not overtake its head.
+		head := c.exchange.rest // The body of a call to a stand-in must not overtake its header, which waits in rest.
 		c.exchange.rest = func(at int64, step *orders.Step) {
 			head(at, step)
 			p.At = at
@@ -97,7 +99,8 @@ func (q *Sequencer) noteDial(p nodes.Packet) {
 	q.conns[p.Conn] = &conn{q: q, id: q.dials, server: p.Receiver, log: q.logs[p.Receiver]}
 }
 
-// observedLog returns the log, after directing its next statements to this connection.
+// observedLog returns the server's log of decoded statements, after arranging that the next statements in it are passed
+// to c.noteStatement.
 func (c *conn) observedLog(at int64) *dbwire.Log {
 	c.log.Transactions = nil
 	c.log.Observe = func(decoder *dbwire.Connection, s *dbwire.Statement) {
@@ -128,6 +131,7 @@ func (c *conn) noteRequest(f network.Frame) {
 	}
 }
 
+// shapeOf returns a statement without its values, so that its repetitions can be recognized.
 func shapeOf(s *dbwire.Statement) string {
 	if s.Names == nil {
 		return journey.Shape(s.Text)

@@ -6,11 +6,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/orders"
 )
 
-// Computing takes no virtual time, so a step would be atomic. On a real server, other requests can run between the
-// moment at which a request reads the clock and its statement, and between the snapshot of a statement and its commit.
-// Where the orders.Director asks for it, each of these parts is therefore a step of its own.
+// The sequencer orders the database statements of concurrent requests, one step at a time. Computing takes no virtual
+// time, so a step would be atomic. On a real server, other requests can run between the moment at which a request reads
+// the clock and its statement, and between the snapshot of a statement and its commit. Where the orders.Director asks
+// for it, each of these parts is therefore a step of its own.
 
-// divide takes the frame that has begun the connection's exchange, and sends what belongs to the current step.
+// divide takes the frame that begins the connection's exchange (one or more statements and their reply). It sends the
+// part that belongs to the current step, and leaves any other part to sendRest.
 func (c *conn) divide(f network.Frame, send func(network.Frame), isOnlyStatement bool) {
 	o, x := c.q.order, c.exchange
 	// The service reads the clock when a request or a transaction begins, and PostgreSQL does so at BEGIN.
@@ -29,7 +31,8 @@ func (c *conn) divide(f network.Frame, send func(network.Frame), isOnlyStatement
 	}
 }
 
-// deferCommit returns the part of a frame that is sent in a step.
+// deferCommit returns the part of a frame that is sent in a step. If the Director defers the commit of a write outside
+// of a transaction, that commit is left to sendRest.
 func (c *conn) deferCommit(f network.Frame, send func(network.Frame), step *orders.Step) network.Frame {
 	x := c.exchange
 	if !x.commitsAlone || c.log.Database.DeferCommit == nil {
@@ -70,7 +73,8 @@ func (x *exchange) sendRest(at int64, step *orders.Step) {
 	rest(at, step)
 }
 
-// continueDivided lets the current step be the next part of a statement of its request, if there is one.
+// continueDivided sends the next part of a divided statement of the running request as the current step. It reports
+// whether there was such a part.
 func (o *order) continueDivided() (ok bool) {
 	for _, x := range o.running.exchanges {
 		if x.replied && x.rest != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/orders"
 )
 
-// These are in nanoseconds of virtual time.
+// A step lets one request continue until its next database statement has run or is blocked, or until it ends. These
+// constants decide when a step is complete. They are in nanoseconds of virtual time.
 const (
 	// calm is how long a step must be quiet to be complete. It is longer than a round trip, so that all direct
 	// consequences of an event are seen.
@@ -37,7 +38,7 @@ type order struct {
 	clock    *eventqueue.Queue
 	pick     orders.Picker
 	requests []*request
-	seen     control.Order
+	seen     control.Order // what the driver learns about the order at its end
 	delayed  time.Duration // the longest that the ordering has delayed an exchange
 
 	running  *request // the request of the latest step, until the step is complete
@@ -49,14 +50,15 @@ type order struct {
 	onEnd    func() // set when all requests have their responses
 }
 
+// request is one of the HTTP requests whose statements are ordered. The driver is the test program that sends them.
 type request struct {
 	send      func() // set while the driver waits to send the request
 	began     bool   // whether the request has sent a statement
 	responded bool
 	exchanges []*exchange
-	after     []int // see orders.Step
-	repeated  map[string]int
-	polling   bool
+	after     []int          // see orders.Step
+	repeated  map[string]int // how often it has sent each statement; see maxPolls
+	polling   bool           // it has repeated a statement too often, so other requests go first
 }
 
 // exchange is a statement of a request, or several that were sent together, until their reply is released.
@@ -70,12 +72,13 @@ type exchange struct {
 	commitsAlone bool                              // whether the exchange is a write outside of a transaction
 	rest         func(at int64, step *orders.Step) // sends the next part of a divided statement; see conn.divide
 	replied      bool                              // whether the server has finished the exchange
-	held         []network.Frame
-	send         []func(network.Frame) // sends the frame with the same index in held
+	held         []network.Frame                   // the frames of the reply that the service has not been given yet
+	send         []func(network.Frame)             // sends the frame with the same index in held
 }
 
 func (x *exchange) hasReply() bool { return x.replied }
 
+// release sends the held reply to the service, and ends the exchange.
 func (x *exchange) release(at int64) {
 	for x.rest != nil {
 		x.sendRest(at, &orders.Step{})
@@ -88,7 +91,10 @@ func (x *exchange) release(at int64) {
 	}
 }
 
-func (r *request) isBusy() bool   { return len(r.exchanges) > 0 }
+// isBusy reports whether the request waits for the reply to a statement.
+func (r *request) isBusy() bool { return len(r.exchanges) > 0 }
+
+// isSilent reports whether the request is in progress in the service, but waits for no statement.
 func (r *request) isSilent() bool { return r.send == nil && !r.responded && !r.isBusy() }
 func (r *request) isEnabled() bool {
 	return r.send != nil || slices.ContainsFunc(r.exchanges, (*exchange).hasReply)
@@ -118,8 +124,10 @@ func newOrder(clock *eventqueue.Queue, pick orders.Picker, requests int) *order 
 
 func (o *order) step() *orders.Step { return &o.Steps[len(o.Steps)-1] }
 
+// bound records a reason why some orders may not be run, unless a reason is already recorded.
 func (o *order) bound(b orders.Bound) { o.Bound = cmp.Or(o.Bound, b) }
 
+// touch adds f, the data that a statement reads or writes, to the footprint of the latest step.
 func (o *order) touch(f footprint.Footprint, at int64) {
 	o.step().Footprint = o.step().Footprint.Plus(f)
 	o.noteEvent(at)

@@ -24,39 +24,42 @@ import (
 type Group struct {
 	Director orders.Director
 	Requests int
-	// Expected has, for some of the requests, the statements that they have sent in a new cluster. See
-	// orders.Trace.Lacking.
+	// Expected has, for some of the requests, the statements that they have sent when the service was newly started. If
+	// one of these statements is missing later, orders.Trace.Lacking is set.
 	Expected [][]dbwire.Statement
 }
 
 // Config describes a cluster.
 type Config struct {
 	Groups []Group
-	// Begins decides whether a group runs. age is the virtual time since the service was ready.
+	// Begins decides whether the group with the given index in Groups runs. age is the virtual time since the service
+	// was ready.
 	Begins   func(number int, age time.Duration) bool
-	StandIns []string           // nodes whose HTTP calls are ordered like statements
+	StandIns []string           // mocks of external services; HTTP calls to them are ordered like statements
 	Idle     []dbwire.Statement // what the service sends without any request
 }
 
-// Sequencer is a nodes.Tap.
+// Sequencer orders the statements of a service. As a nodes.Tap, it intercepts the traffic between the nodes.
 type Sequencer struct {
 	config    Config
-	idle      map[string]bool        // the shapes of Config.Idle
+	idle      map[string]bool        // the statements of Config.Idle without their values; see shapeOf
 	logs      map[string]*dbwire.Log // by server
 	conns     map[uint64]*conn
-	dials     uint64
-	undecoded bool // some connection has TLS or compression
+	dials     uint64 // the number of connections so far
+	undecoded bool   // some connection has TLS or compression
 
 	catalog   footprint.Catalog // nil until the requests are prepared
-	isolation string
-	started   int64
-	isSerial  bool // see control.BeginSerial
+	isolation string            // the database's default isolation level
+	started   int64             // the virtual time at which the service was ready
+	isSerial  bool              // requests are being sent one by one; see control.BeginSerial
 
-	group  Group
-	unsent []map[string]footprint.Footprint // what is left of Group.Expected, by labelOf
-	order  *order                           // the latest order, or nil
-	// These are the footprints of the ordered steps, of the statements of Config.Idle, and of all other statements
-	// between two orders.
+	group Group
+	// For each request, the statements of Group.Expected not yet sent, by labelOf.
+	unsent []map[string]footprint.Footprint
+	order  *order // the latest order, or nil
+	// A footprint has the tables and columns that statements read and write. ordered is the footprint of the statements
+	// that were ordered, periodic belongs to the statements of Config.Idle, and late to all other statements between
+	// two orders.
 	ordered, periodic, late footprint.Footprint
 	lateMayRace             bool // late has more than plain inserts, whose order does not matter
 }
@@ -139,7 +142,8 @@ func (q *Sequencer) beginGroup(g Group) {
 	g.Director.Started()
 }
 
-// labelOf returns the verb and the tables of a statement, which do not depend on its values or its server.
+// labelOf returns a label with the verb and the tables of a statement, and the statement's footprint. The label does
+// not depend on the statement's values or its server.
 func (q *Sequencer) labelOf(s *dbwire.Statement) (string, footprint.Footprint) {
 	e := q.catalog.Of(s)
 	if s.Names == nil {
@@ -155,7 +159,7 @@ func (q *Sequencer) noteSent(r *request, s *dbwire.Statement) {
 	}
 }
 
-// lacksStatements reports whether an expected statement that may matter has not come in any order.
+// lacksStatements reports whether an expected statement that may matter was not sent in any order so far.
 func (q *Sequencer) lacksStatements() bool {
 	for _, unsent := range q.unsent {
 		for _, f := range unsent {

@@ -18,13 +18,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/redis"
 )
 
-// world is a driver, a service and a Redis that replies to each command with OK.
+// world surrounds a Sequencer with fakes: the driver that sends it control requests, a service, and a Redis that
+// replies to each command with OK.
 type world struct {
 	*Sequencer
 	clock      eventqueue.Queue
-	storesTime bool
+	storesTime bool // the driver reports that the service stores the current time in its data
 }
 
+// ask sends a control request of the driver, and passes the reply to then.
 func (w *world) ask(action control.Action, number int, then func(control.Reply)) {
 	w.Serve(&w.clock, control.Request{
 		Action: action, Number: number, Catalog: &control.Catalog{},
@@ -32,6 +34,7 @@ func (w *world) ask(action control.Action, number int, then func(control.Reply))
 	}, then)
 }
 
+// send passes a frame through the Sequencer, and calls arrived when it has been delivered.
 func (w *world) send(kind uint64, conn int, from, to, line string, arrived func()) {
 	f := network.Frame{Kind: kind, At: w.clock.Now, Conn: uint64(conn), Data: []byte(line + "\r\n")}
 	w.Take(nodes.Packet{Frame: f, Sender: from, Receiver: to, Database: redis.Database}, func(network.Frame) {
@@ -51,9 +54,11 @@ func (w *world) run(conn int, commands string, then func()) {
 	})
 }
 
+// handler is how the fake service handles the request with the given index.
 type handler func(w *world, request int, respond func())
 
-// searchOf runs the orders of two requests. The idle service sends LPOP jobs.
+// searchOf runs all orders of two requests. expected has the statements that each request sent to a newly started
+// service. While it is idle, the service is known to send "LPOP jobs".
 func searchOf(handle handler, expected ...[]dbwire.Statement) *orders.Search {
 	s := &orders.Search{Requests: 2, Limit: 100, Continues: func(int) bool { return true }}
 	w := &world{Sequencer: New(Config{
@@ -97,7 +102,7 @@ func TestAStatementAfterASleepOrAResponseIsOrdered(t *testing.T) {
 		func(w *world, i int, respond func()) { respond(); w.run(i, "GET k;SET k 1", func() {}) },
 	} {
 		s := searchOf(handle)
-		require.Empty(t, s.Bound())
+		require.Empty(t, s.Bound()) // A bound is a reason why some orders may not have been run.
 		require.Equal(t, 4, s.Distinct())
 	}
 }

@@ -18,7 +18,7 @@ import (
 const (
 	maxFiles       = 2000
 	maxBytes       = 32 << 20
-	maxUnnamedFile = 1 << 20 // A larger file is probably a binary, unless --files names it.
+	maxUnnamedFile = 1 << 20 // A larger file is probably a binary, and is left out unless --files names it.
 )
 
 // ReadFiles returns the files below a folder that the service sees. These are the named files, and the files in the
@@ -62,7 +62,8 @@ func ReadFiles(folder string, named []string) (files []nodes.File, err error) {
 			return nil, fmt.Errorf("the files of the working folder: %w", err)
 		}
 	}
-	hasSource := func(f nodes.File) bool { // Each folder costs time at each start, and a module has many packages.
+	// Leave out the folders of Go packages: there are many, and each costs time at each start.
+	hasSource := func(f nodes.File) bool {
 		return hasGoFiles(filepath.Join(folder, f.Name))
 	}
 	folders = slices.DeleteFunc(folders, hasSource)

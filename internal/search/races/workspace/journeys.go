@@ -1,7 +1,7 @@
-// Package workspace reads what `windtunnel races` needs from this machine: the journeys, the files that the service
-// sees, and the source of the driver. It changes nothing there.
+// Package workspace reads what `windtunnel races` needs from the user's machine: the journeys, the files that the
+// service sees, and the source of the driver (the program that sends the requests). It changes nothing there.
 //
-// ReadJourneys interprets a job file as the load tester does, except that it needs no load. ReadFiles takes one copy of
+// ReadJourneys interprets a job file as the load tester does, except that it needs no rate. ReadFiles takes one copy of
 // the working folder, so all runs of a search see the same files. BuildDriver refuses a checkout of windtunnel in
 // which the source of the driver has changed since the command was built.
 //
@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/journey"
 )
 
-// ReadJourneys reads the job file of some settings.
+// ReadJourneys reads the journeys in the job file settings.File.
 func ReadJourneys(settings journey.Settings) (journey.Journeys, error) {
 	job, err := jobfile.ReadJourneys(settings.File)
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel"
 )
 
-// checkSource returns an error unless a folder has the source of the driver that belongs to this command.
+// checkSource returns an error unless a folder has the same source of the driver that this command has embedded. The
+// driver is the test program that windtunnel races builds to send a journey's requests.
 func checkSource(folder string) error {
 	changed, err := changedFile(windtunnel.DriverSource(), os.DirFS(folder))
 	if err != nil || changed == "" {

@@ -13,8 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel"
 )
 
+// The driver is the test program that windtunnel races builds from a checkout of windtunnel. The checkout must have the
+// same source of the driver as the command has embedded.
 func TestACheckoutIsRefusedOnlyIfTheDriverSourceHasChanged(t *testing.T) {
 	built := fstest.MapFS{"go.mod": {}, "a/b/b.go": {}, "a/b/b_test.go": {}}
+	// counts says whether an edit of the file counts as a change.
 	for name, counts := range map[string]bool{
 		"go.mod": true, "a/b/b.go": true, "a/b/new.go": true,
 		"a/b/b_test.go": false, "a/b/.#b.go": false, "a/b/README.md": false, "a/a.go": false,

@@ -18,18 +18,19 @@ import (
 )
 
 const (
-	// confirmations is the number of searches of the commit that git has named, and of each of its parents.
+	// confirmations is the number of further searches of the commit that git bisect has named, and of each of its
+	// parents.
 	confirmations = 5
 	// maxChance is the probability of a coincidence up to which a result counts as sure.
 	maxChance = 0.05
 )
 
-// Bisection looks for a commit in the repository of the working directory.
+// Bisection looks for the commit that introduced a failure, in the repository of the working directory.
 type Bisection struct {
 	Plan
 	Good, Bad string    // commits, in any form that git accepts
 	Step      []string  // the command that calls Step, without its arguments FOLDER SEARCH
-	Progress  io.Writer // gets a line for each trial
+	Progress  io.Writer // gets a line for each search of a commit
 
 	folder string // has the plan and the work tree
 	tree   tree
@@ -37,10 +38,11 @@ type Bisection struct {
 
 // Result is the commit that introduced a failure.
 type Result struct {
-	Commits []string // hash and subject; several if those between them could not be tested
+	Commits []string // hash and subject; several if git had to skip commits that cannot be tested
 	Found   int      // searches of the commit that had the failure
 	Clean   int      // searches of a parent, none of which had the failure; the fewest of any parent
-	// Caveats apply to the parents but not to the commit, which may only have changed how the bug shows.
+	// Caveats are the doubts, such as other failures or skipped tests, that apply to the searches of the parents but
+	// not of the commit. If there are any, the commit may only have changed how the bug shows.
 	Caveats recheck.Caveats
 	// EditsTests reports that the commit changes test files that may belong to the failure.
 	EditsTests bool
@@ -132,7 +134,8 @@ func (b Bisection) expect(ctx context.Context, commit, name string, want verdict
 	return fmt.Errorf("%s does not have the failure: name the commit in which it was found, or use more --seeds", name)
 }
 
-// between bisects until no parent of the named commit fails. Each round ends at an earlier commit.
+// between runs git bisect between two commits. A search may miss the failure, so between then searches the parents of
+// the commit that git names. If a parent fails, it bisects again up to that parent.
 func (b Bisection) between(ctx context.Context, good, bad string) (Result, error) {
 	for round := 0; ; round++ {
 		commits, err := b.bisect(ctx, good, bad)
@@ -146,7 +149,7 @@ func (b Bisection) between(ctx context.Context, good, bad string) (Result, error
 		if len(commits) > 1 {
 			return r, nil
 		}
-		first := 1 + round*confirmations // searches that have not run yet
+		first := 1 + round*confirmations // the number of this round's first search, which selects a new seed
 		var before searches
 		if bad, before, err = b.searchParents(ctx, commits[0], first); err != nil {
 			return Result{}, err
@@ -171,14 +174,15 @@ func (b Bisection) between(ctx context.Context, good, bad string) (Result, error
 	}
 }
 
-// editsTests returns Result.EditsTests. If the file does not name the folder of its package, any test file counts.
+// editsTests returns Result.EditsTests. If the failure file does not name the folder of its package, any test file
+// counts.
 func (b Bisection) editsTests(ctx context.Context, commit string) (bool, error) {
 	pattern := path.Join("**", settings.Read(b.File.Config).TestFiles.Folder, "*_test.go")
 	edited, err := b.tree.git(ctx, "diff", "--name-only", commit+"^", commit, "--", ":(glob)"+pattern)
 	return edited != "", err
 }
 
-// bisect runs git bisect, and returns the commits that are left.
+// bisect runs git bisect, and returns the commits that may be the first bad commit.
 func (b Bisection) bisect(ctx context.Context, good, bad string) ([]string, error) {
 	if _, err := b.tree.git(ctx, "bisect", "start", bad, good, "--"); err != nil {
 		return nil, err
@@ -197,14 +201,14 @@ func (b Bisection) bisect(ctx context.Context, good, bad string) ([]string, erro
 	return b.tree.candidates(ctx)
 }
 
-// searches is what the confirmations of a commit have seen.
+// searches sums up the confirming searches of a commit.
 type searches struct {
-	found, clean int
+	found, clean int // the numbers of searches with and without the failure
 	caveats      recheck.Caveats
 }
 
-// searchParents returns a parent of a commit that has the failure. If there is none, it returns the fewest clean
-// searches of any parent, and the caveats of all.
+// searchParents searches the parents of a commit, and returns the first parent that has the failure. If there is none,
+// it returns the fewest clean searches of any parent, and the caveats of all parents.
 func (b Bisection) searchParents(ctx context.Context, commit string, first int) (failing string, _ searches, _ error) {
 	parents, err := b.tree.git(ctx, "rev-parse", commit+"^@")
 	if err != nil {
@@ -244,7 +248,7 @@ func (b Bisection) stepArgs(search int) []string {
 	return append(b.Step[:len(b.Step):len(b.Step)], b.folder, strconv.Itoa(search))
 }
 
-// try checks out a commit and runs a step.
+// try checks out a commit, and searches it once with the command b.Step.
 func (b Bisection) try(ctx context.Context, commit string, search int) (verdict, error) {
 	if _, err := b.tree.git(ctx, "checkout", "--quiet", "--force", "--detach", commit); err != nil {
 		return 0, err

@@ -51,7 +51,7 @@ func (t tree) resolve(ctx context.Context, name string) (string, error) {
 	return hash, nil
 }
 
-// isAncestor reports whether commit is the same as the commit named of, or is in its history.
+// isAncestor reports whether commit is the same as the second commit, or is in its history.
 func (t tree) isAncestor(ctx context.Context, commit, of string) bool {
 	_, err := t.git(ctx, "merge-base", "--is-ancestor", commit, of)
 	return err == nil
@@ -72,7 +72,7 @@ func (t tree) candidates(ctx context.Context) ([]string, error) {
 	return strings.Fields(commits), err
 }
 
-// restore undoes what a trial has changed.
+// restore undoes all changes that testing a commit has made to the work tree.
 func (t tree) restore(ctx context.Context) error {
 	if _, err := t.git(ctx, "reset", "--hard", "--quiet"); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 // The entries of the temporary folder of a bisection.
 const (
 	planFile    = "plan.json"
-	caveatsFile = "caveats.json" // the caveats of the latest step
+	caveatsFile = "caveats.json" // what may have hidden the failure in the latest step
 	treeFolder  = "tree"
 )
 
@@ -61,7 +61,8 @@ func Step(ctx context.Context, folder string, number int, progress io.Writer) (e
 	if answer.Problem == nil {
 		answer = question.Ask(ctx, own)
 	}
-	// The first step runs at the bad commit, where a key that an older windtunnel wrote still names the right line.
+	// The first step runs at the bad commit, where the failure file's key still names the right line. Keep the failure
+	// as this step has found it, so that later steps compare with a key of this version of windtunnel.
 	if plan.Seen == nil {
 		plan.Seen = answer.Found
 	}

@@ -14,8 +14,8 @@ import (
 // here is the work tree of the user.
 const here = tree(".")
 
-// inWorkTree checks out a commit in the entry treeFolder of a temporary folder, calls do, and removes both. prefix is
-// the working directory within the user's work tree.
+// inWorkTree checks out a commit into the subfolder treeFolder of a temporary folder, calls do, and removes both
+// folders. do gets the temporary folder, and as prefix the path of the working directory within the user's work tree.
 func inWorkTree(ctx context.Context, commit string, do func(folder, prefix string) error) (err error) {
 	prefix, err := here.git(ctx, "rev-parse", "--show-prefix")
 	if err != nil {
@@ -40,7 +40,8 @@ func inWorkTree(ctx context.Context, commit string, do func(folder, prefix strin
 	return do(folder, prefix)
 }
 
-// AtCommit calls do with the working directory in a temporary checkout of a commit, and a folder beside it.
+// AtCommit checks out the named commit temporarily, and calls do with the working directory changed to the same place
+// in that checkout. The argument of do is an empty scratch folder outside the checkout.
 func AtCommit(ctx context.Context, name string, do func(beside string) error) error {
 	commit, err := here.resolve(ctx, name)
 	if err != nil {

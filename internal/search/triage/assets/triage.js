@@ -1,3 +1,4 @@
+// The script of the HTML page that lists the findings of a search.
 "use strict";
 document.documentElement.classList.add("scripted");
 
@@ -10,9 +11,9 @@ function setUpList(list) {
   const query = list.querySelector(".tools input"), order = list.querySelector(".tools select");
   const kinds = [...list.querySelectorAll("[data-only]")];
   const rest = document.createElement("p"), count = document.createElement("span"), all = document.createElement("button");
-  let limit = Number(list.dataset.limit || 50), only = null;
+  let limit = Number(list.dataset.limit || 50), only = null; // only: the kind of item to show; null for all
 
-  // The long report of a finding names much that the finding is not about, so the filter ignores it.
+  // The filter ignores the long report of a finding, because it mentions many things that the finding is not about.
   function textOf(item) {
     if (!texts.has(item)) {
       const parts = item.dataset.id ? [...item.querySelectorAll(".row, .cause, .body > .soft")] : [item];
@@ -61,7 +62,7 @@ function setUpList(list) {
   };
 }
 
-let packed;
+let packed; // the compressed diagrams, parsed at their first use
 
 // unpack returns the HTML page of a finding's diagram.
 async function unpack(id) {
@@ -73,8 +74,8 @@ async function unpack(id) {
   return (await Promise.all(parts)).join("");
 }
 
-// showDiagram loads the diagram of an open finding, and frees that of a closed one. The sandbox keeps the diagram's
-// script away from this page.
+// showDiagram loads a finding's diagram if the finding is open, and frees the diagram if it is closed. The sandbox
+// keeps the diagram's script away from this page.
 async function showDiagram(finding) {
   const place = finding.querySelector(".diagram");
   if (!place) return;
@@ -104,9 +105,10 @@ async function copy(button) {
   setTimeout(() => { button.textContent = "Copy"; }, 1500);
 }
 
+// reveals has a function for each list, which makes one of its items visible.
 const reveals = [...document.querySelectorAll(".list")].map(setUpList);
 
-// openFinding opens the finding that the fragment of an address names.
+// openFinding opens the finding that the fragment of a URL names.
 function openFinding(fragment) {
   const finding = document.getElementById(fragment.slice(1));
   if (!finding?.matches(".finding")) return;

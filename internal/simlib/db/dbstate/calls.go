@@ -20,7 +20,7 @@ func (r *Reader) ForgetCalls() {
 	}
 }
 
-// readCalls adds a table for each stand-in to a state.
+// readCalls adds to a state a table for each stand-in, with the requests that the stand-in has received.
 func (r *Reader) readCalls(state *equivalence.State) {
 	for _, s := range r.Service.StandIns {
 		reply, filter := r.host.Do(control.Request{Action: control.Calls, Node: s.Node}), newNameFilter(s.Ignored)
@@ -40,7 +40,7 @@ func (r *Reader) readCalls(state *equivalence.State) {
 	}
 }
 
-// accessMailbox reads the mailbox of a stand-in, or empties it.
+// accessMailbox reads or empties the mailbox of a stand-in, which is the file standin.MailboxFile on its node.
 func (r *Reader) accessMailbox(s Server, action control.Action) []byte {
 	file := control.Disk{Name: standin.MailboxFile}
 	return r.host.Do(control.Request{Action: action, Node: s.Node, Disk: file}).Output

@@ -5,6 +5,9 @@ import "github.com/windtunnel/windtunnel/internal/abi/control"
 // Catalog returns what the host needs to decide which statements conflict.
 func (r *Reader) Catalog() *control.Catalog { return r.db.catalog(r) }
 
+// queryCatalog runs SQL queries and builds a catalog from their results. The first result is the default isolation
+// level. Each row of the other results is a control.Definition: a name, a kind of use, and the SQL that names the
+// further tables which that use touches. In place of that SQL, "execute" means that it is not known.
 func (r *Reader) queryCatalog(sql string) *control.Catalog {
 	results := r.query(sql)
 	catalog := &control.Catalog{Isolation: results[0].Values[0][0]}
@@ -17,8 +20,7 @@ func (r *Reader) queryCatalog(sql string) *control.Catalog {
 	return catalog
 }
 
-// The first result of these queries is control.Catalog.Isolation, and each further row is a control.Definition. The
-// source "execute" stands for SQL that is not known.
+// catalog reads the system tables of PostgreSQL. Objects that users have created have an OID of at least 16384.
 
 func (postgresDialect) catalog(r *Reader) *control.Catalog {
 	sql := `SELECT CASE WHEN EXISTS (SELECT FROM pg_db_role_setting WHERE setconfig::text LIKE '%isolation%') THEN ''
@@ -54,7 +56,8 @@ func (postgresDialect) catalog(r *Reader) *control.Catalog {
 	return r.queryCatalog(sql)
 }
 
-// A table of another engine than InnoDB has no transactions.
+// catalog reads the information schema of MySQL or MariaDB. Only InnoDB tables have transactions, so a write to any
+// other table counts as SQL that is not known.
 func (mysqlDialect) catalog(r *Reader) *control.Catalog {
 	sql := `/*!80003 SET @level = @@GLOBAL.transaction_isolation */ /*M! SET @level = @@GLOBAL.tx_isolation */;
 		SELECT LOWER(REPLACE(@level, '-', ' '));

@@ -1,5 +1,6 @@
 // Package dbstate reads the data of a service in a simulated cluster, and restores it: the tables and sequences of
-// PostgreSQL or MySQL, the keys of Redis, and the calls of stand-ins. It runs within the test of that cluster.
+// PostgreSQL or MySQL, the keys of Redis, and the calls that fakes of external hosts have received. It runs within the
+// test of that cluster.
 //
 // A Reader turns a Service into an equivalence.State, and Saved puts such a state back. Both reach the cluster through
 // a Host, which also knows whether the test has injected faults. The memory and the files of the service are neither

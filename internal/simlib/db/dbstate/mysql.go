@@ -16,10 +16,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/mysql"
 )
 
+// userDatabases is an SQL condition that excludes the server's own databases.
 const userDatabases = " table_schema NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')"
 
-// selectMySQLCatalog has three results. Its first statement turns off MySQL's cache of statistics, whose AUTO_INCREMENT
-// counters may be a day old.
+// selectMySQLCatalog has three results: tables, columns and foreign keys. Its first statement turns off MySQL's cache
+// of statistics, whose AUTO_INCREMENT counters may be a day old.
 const selectMySQLCatalog = `/*!80003 SET SESSION information_schema_stats_expiry = 0 */ /*M! DO 0 */;
 	SELECT table_schema, table_name, table_type, auto_increment FROM information_schema.tables
 		WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') AND` + userDatabases + ` ORDER BY 1, 2;
@@ -99,7 +100,7 @@ func (mysqlDialect) openSession(r *Reader) *session {
 	return &session{mysqlConn{conn, s}, s.Query}
 }
 
-// hasSpareConnection is false because a new session of MySQL is cheap.
+// hasSpareConnection returns false, so the reader does not stay connected: a new session of MySQL is cheap.
 func (m mysqlDialect) hasSpareConnection(*Reader) bool { return false }
 
 // mysqlConn logs out when it is closed. The server would log a warning otherwise.
@@ -124,6 +125,7 @@ func (m mysqlDialect) readCatalog(r *Reader) mysqlCatalog {
 	return catalog
 }
 
+// shiftSequences advances each counter by a different distance, so that a value reveals which counter it comes from.
 func (m mysqlDialect) shiftSequences(r *Reader) {
 	r.host.T.Helper()
 	catalog := m.readCatalog(r)
@@ -140,7 +142,7 @@ func (m mysqlDialect) shiftSequences(r *Reader) {
 	}
 }
 
-// isUnchanged is false because MySQL has no cheap and sure sign of a commit.
+// isUnchanged returns false, because MySQL has no cheap and sure way to tell that nothing was committed.
 func (m mysqlDialect) isUnchanged(*Reader, *equivalence.State) bool { return false }
 
 // readTables adds the tables and counters of all databases to a state. The tables belong to one snapshot.
@@ -195,7 +197,8 @@ func mysqlValues(t relation) (values []string) {
 	return values
 }
 
-// measureMySQL selects the number of rows, their bytes and a checksum. The server's own statistics lag behind.
+// measureMySQL returns the query for a table's number of rows, their bytes and a checksum. The server's own statistics
+// lag behind.
 func measureMySQL(t relation, source string) string {
 	var sizes, checksums []string
 	for _, value := range mysqlValues(t) {

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// transactionIDs is the name under which the IDs of transactions count as a sequence.
+// transactionIDs is the name of a pseudo-sequence in State.Sequences, whose value is the latest transaction ID.
 const transactionIDs = "transaction IDs"
 
 // spreadSequences advances each sequence by a different distance, so that a value shows which sequence it comes from.
@@ -32,8 +32,9 @@ const skipTransactionIDs = `DO $$BEGIN FOR i IN 1..200 LOOP PERFORM txid_current
 // transaction that has ended, and the open transactions in between.
 const selectSnapshot = `SELECT txid_current_snapshot();`
 
-// selectCatalog has six results. A partitioned table is one table, and its partitions are left out. The queries have
-// few tables, functions and casts, because a new connection spends most of its time on loading what a query names.
+// selectCatalog has six results: the snapshot, tables and sequences, columns, column defaults, keys, and the start and
+// increment of each sequence. A partitioned table is one table, and its partitions are left out. The queries have few
+// tables, functions and casts, because a new connection spends most of its time on loading what a query names.
 const selectCatalog = selectSnapshot + `
 	SELECT oid, oid::regclass, relkind,
 		CASE relkind WHEN 'r' THEN pg_relation_size(oid) WHEN 'S' THEN pg_sequence_last_value(oid) END
@@ -160,7 +161,7 @@ func (r *Reader) readInBatches(t relation) equivalence.Table {
 		batch, bytes := r.query(fmt.Sprintf("FETCH %d batches", count))[0].Values, 1
 		for _, row := range batch {
 			for _, value := range row {
-				bytes += len(value) + len("size and header")
+				bytes += len(value) + len("size and header") // an estimate of the protocol's overhead for a value
 			}
 		}
 		values, more = append(values, batch...), len(batch) == count
@@ -170,6 +171,7 @@ func (r *Reader) readInBatches(t relation) equivalence.Table {
 	return t.table(values)
 }
 
+// source returns the table as a FROM clause names it, without the tables that inherit from it.
 func (t relation) source() string {
 	if t.partitioned {
 		return t.name

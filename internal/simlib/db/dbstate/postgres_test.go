@@ -10,13 +10,15 @@ import (
 )
 
 func TestAnUnusedSequenceGetsTheValueJustBeforeItsStart(t *testing.T) {
+	// A row of classes has an OID, a name, a kind (S for a sequence), and the last value of a sequence.
 	classes := [][]string{
 		{"1", "up", "S", "NULL"}, {"2", "down", "S", "NULL"}, {"3", "used", "S", "7"}, {"4", "table", "r", "8192"},
 	}
-	sequences := [][]string{{"1", "100", "10"}, {"2", "-1", "-5"}, {"3", "1", "1"}}
+	sequences := [][]string{{"1", "100", "10"}, {"2", "-1", "-5"}, {"3", "1", "1"}} // OID, start, increment
 	require.Equal(t, map[string]int64{"up": 99, "down": 0, "used": 7}, parseSequences(classes, sequences))
 }
 
+// The texts are transaction snapshots of PostgreSQL, in the format xmin:xmax:open transactions.
 func TestASnapshotShowsAnEarlierOpenTransaction(t *testing.T) {
 	for text, wantOpen := range map[string]bool{"9:9:": false, "5:9:5,7": true} {
 		latest, hasOpen := parseSnapshot(dbwire.Rows{Values: [][]string{{text}}})

@@ -40,23 +40,24 @@ func (s *session) ask(sql string) ([]dbwire.Rows, error) {
 	return s.query(sql)
 }
 
-// works reports whether the server has kept a session that was idle.
+// works reports whether an idle session is still open at the server.
 func (s *session) works() bool {
 	_, err := s.ask("SELECT 1")
 	return err == nil
 }
 
-// A Reader reads the data of a service before and after requests, in each of its clusters.
+// A Reader reads the data of a service before and after requests. A test may start the service several times, each time
+// in a new simulated cluster, and uses one Reader for all of them.
 //
-// It does not read large tables at first, but has the server count their rows. If requests turn out to change such a
+// It does not read large tables at first, but has the server count their rows. If requests turn out to change a large
 // table, the check begins again and reads that table.
 type Reader struct {
 	host *Host
 	// unread has the large tables that no request has changed so far. The first read of a state finds them.
 	unread   []string
-	measured bool
+	measured bool     // the large tables have been identified
 	saves    int      // saves counts the calls of Save. The saved copies live in the session, which must stay open.
-	called   []string // the fakes of external hosts for which records.Compared was sent
+	called   []string // the fakes of external hosts that have been called; each is reported once
 
 	// The other fields belong to the current cluster.
 	Service Service
@@ -131,7 +132,8 @@ func logIn[S dbwire.Session](r *Reader, port int, how func(io.ReadWriteCloser, s
 	return s, conn
 }
 
-// ShiftSequences advances each sequence by a different distance, for a serial run of the kind equivalence.Shifted.
+// ShiftSequences advances each sequence by a different distance, so that a generated ID reveals its sequence. A serial
+// run of the kind equivalence.Shifted begins with this.
 func (r *Reader) ShiftSequences() { r.db.shiftSequences(r) }
 
 // KeepSession opens a session that later reads use, too.
@@ -173,7 +175,7 @@ func (r *Reader) ReadAtRest(quiet time.Duration) (state equivalence.State, restl
 	return state, restless
 }
 
-// Watch returns the tables that change within some time after a state, other than by keys that expire.
+// Watch sleeps for d, and returns the tables that then differ from state. It ignores keys that expire.
 func (r *Reader) Watch(state equivalence.State, d time.Duration) []string {
 	r.host.T.Helper()
 	time.Sleep(d)
@@ -197,7 +199,7 @@ func (r *Reader) NoteChanges(run equivalence.Run) error {
 	return nil
 }
 
-// Read returns the current state. It needs KeepSession.
+// Read returns the current state. KeepSession must have been called first.
 func (r *Reader) Read() equivalence.State { return r.read(nil) }
 
 // read returns the current state. It reuses the tables of the earlier state if no transaction has written since.

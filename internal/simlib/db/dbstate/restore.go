@@ -31,10 +31,11 @@ type savedPart struct {
 	name     string
 	checksum string // selects one row, which for a table begins with the number of its rows
 	reset    string // empties a table, or sets a sequence
-	// These copy the rows of a table, and insert them again. They are empty for a sequence.
+	// save copies the rows of a table, and fill inserts them again. Both are empty for a sequence.
 	save, fill string
 }
 
+// Lua scripts that dump and restore all keys of a Redis.
 const (
 	saveKeys = `local all, db = {}, 0
 while not redis.pcall('SELECT', db).err do
@@ -95,8 +96,8 @@ func (r *Reader) saveParts(parts []savedPart) (restore func() error) {
 	return d.restore
 }
 
-// readChecksums returns the checksums of all parts, or nil after an error. It runs the SQL in first beforehand, in
-// which each statement must end with a semicolon.
+// readChecksums returns the checksums of all parts, or nil after an error. Before it reads them, it runs the SQL in the
+// parameter first, each statement of which must end with a semicolon.
 func (d *savedParts) readChecksums(first string) (checksums [][]string) {
 	var sql strings.Builder
 	for _, p := range d.parts {

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// Service describes one start of a service.
+// Service describes the servers whose data is compared, for one start of the web service under test.
 type Service struct {
 	SQL      Server        // Its Node is empty if the service has only Redis.
 	Redis    []Server      // without replicas and Sentinels
@@ -61,7 +61,7 @@ func SurvivingCrashes(nodes []string, redisServers []Server) []string {
 type nameFilter struct {
 	patterns []string
 	compiled []*regexp.Regexp
-	used     []bool
+	used     []bool // for each pattern, whether it has matched a name
 }
 
 func newNameFilter(patterns []string) nameFilter {

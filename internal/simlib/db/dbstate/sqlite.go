@@ -16,7 +16,8 @@ import (
 // sqliteDialect reads and restores an SQLite database through the cluster's host, which has the database file.
 type sqliteDialect struct{ noServer }
 
-// ReadSQLite returns the content of the file that a node stands for; see control.ReadSQLite.
+// ReadSQLite returns the content of an SQLite file, which the cluster addresses by the name of a node. It leaves out
+// the rows of the omitted tables, and of tables with more than maxBytes.
 func (h *Host) ReadSQLite(node string, maxBytes int, omitted []string) (content sqlite.Content, _ error) {
 	reply, err := h.Send(control.Request{Action: control.ReadSQLite, Node: node, Number: maxBytes, Args: omitted})
 	if reply.Error != "" {
@@ -39,6 +40,8 @@ func (d sqliteDialect) catalog(r *Reader) *control.Catalog {
 	return &control.Catalog{Definitions: d.read(r, 0).Definitions}
 }
 
+// readTables adds all tables to state. A table that the first read finds large (Reader.unread) is represented only by
+// its number of rows, and by whether its checksum has changed.
 func (d sqliteDialect) readTables(r *Reader, state *equivalence.State) {
 	maxBytes, isFirst := maxTable, r.before.Tables == nil
 	if !r.measured {
@@ -89,7 +92,8 @@ func withColumns(t equivalence.Table, columns []equivalence.Column) equivalence.
 	return equivalence.Table{Columns: columns, Rows: t.Rows}
 }
 
-// change repeats an action until the service has a moment without a transaction.
+// change asks the host for an action that changes the database. The host declines (Reply.Absent) while the service
+// under test has a transaction open, so change retries.
 func (sqliteDialect) change(r *Reader, action control.Action, number int) error {
 	const maxTries, pause = 100, 47 * time.Millisecond // An odd pause does not stay in step with a periodic worker.
 	for range maxTries {
@@ -102,6 +106,7 @@ func (sqliteDialect) change(r *Reader, action control.Action, number int) error 
 	return errors.New("the service keeps a transaction or a cursor open")
 }
 
+// shiftSequences makes the next rowids of each table jump ahead, so that a rowid can be told from other numbers.
 func (d sqliteDialect) shiftSequences(r *Reader) {
 	if err := d.change(r, control.ShiftSQLite, 0); err != nil {
 		r.host.T.Fatalf("cluster: new rowids cannot be told from other numbers: %v", err)

@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// Access is the data that a statement touches, as far as its text shows. It is an estimate for reports and for the
-// plan of windtunnel races.
+// Access is the data that a statement touches, as far as its text shows. It is an estimate, which serves reports and
+// helps `windtunnel races` choose the requests that it sends concurrently.
 type Access struct {
 	Read, Written []string // tables, or keys of Redis
 	// Values has the constants that select or fill rows, by column.
@@ -120,7 +120,7 @@ func AccessOf(text sqltext.Tokens) Access {
 var endsTables = strings.Fields(`; select values set where group having window order limit for into returning
 	conflict duplicate`)
 
-// noteListed adds the tables that do not directly follow FROM, JOIN or UPDATE: those after a comma, a parenthesis,
+// noteListed adds the tables that do not directly follow FROM, JOIN or UPDATE: the tables after a comma, a parenthesis,
 // ONLY, STRAIGHT_JOIN, or the USING of a DELETE.
 func (a *Access) noteListed(text sqltext.Tokens) {
 	lists := []*[]string{nil} // for each level of parentheses, where its tables go; nil outside of a list of tables

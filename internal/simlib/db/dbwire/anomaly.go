@@ -38,7 +38,8 @@ func (k AnomalyKind) Explanation() string {
 	}[k]
 }
 
-// Anomaly is an occurrence of a pattern. It is based on the estimates of Access, so it is only a hint.
+// Anomaly is an occurrence of a pattern. It is based on an estimate of the data that each statement reads and writes
+// (see Access), so it is only a hint.
 type Anomaly struct {
 	Kind         AnomalyKind
 	Transactions []*Transaction
@@ -149,9 +150,10 @@ func lockedAtOnce(victim *Transaction, near []*Transaction) Anomaly {
 	return a
 }
 
-// whyNoWait says why a statement of SQLite has failed without waiting for the lock, or nothing if that is unknown.
+// whyNoWait says why a statement of SQLite has failed without waiting for the lock, or returns "" if that is unknown.
 // SQLite ignores the busy timeout of a connection that has only a read lock, and in some pragmas. earlier has the
-// statements since the connection was idle, so outside of a transaction block they have left a cursor open.
+// statements since the connection was last idle. If such a statement ran outside of a transaction block and the
+// connection did not become idle after it, it must have left a cursor open.
 func whyNoWait(earlier []*Statement, failed *Statement) AnomalyKind {
 	var inBlock, hasCursor, hasRead, hasWritten bool
 	for _, s := range earlier {

@@ -11,7 +11,7 @@ type Login struct{ User, Password, Database string }
 // Session is a client's connection to an SQL database.
 type Session interface {
 	Query(sql string) ([]Rows, error)
-	Run(q Query) ([]Rows, error)
+	Run(q Query) ([]Rows, error) // like Query, for a part of a script
 	InTransaction() bool
 }
 
@@ -45,7 +45,8 @@ type ServerError struct{ Code, Text string }
 
 func (e ServerError) Error() string { return e.Text }
 
-// Receive reads from a connection into a stream, until cut can remove a message from that.
+// Receive appends what it reads from conn to stream, until cut can remove a whole message from stream. It returns the
+// two parts that cut returns: the message's leading byte and its body.
 func Receive[B ~[]byte](conn io.Reader, stream *[]byte, cut func(*[]byte) (byte, B, bool)) (byte, B, error) {
 	for {
 		head, body, ok := cut(stream)

@@ -36,13 +36,14 @@ type Database struct {
 	// ConflictCodes has the bytes that begin the SQLSTATE of the classes 23 and 40 in an error.
 	ConflictCodes []string
 
-	SQL                 bool // The server has tables, logins and migrations, not keys and a password.
-	AnyPassword         bool // The simulated server checks no password.
-	StopsBySIGINT       bool // After SIGTERM, the server would wait for its clients.
-	SpeaksFirst         bool
-	NamesReplies        bool // Classify works without the request.
-	LoginIsCommand      bool // A client may ignore a timeout of its handshake, and use the connection.
-	SlowCommits         bool // The server's program has a commit log, whose writes can be delayed.
+	SQL           bool // The server has tables, logins and migrations, not keys and a password.
+	AnyPassword   bool // The simulated server checks no password.
+	StopsBySIGINT bool // After SIGTERM, the server would wait for its clients.
+	SpeaksFirst   bool // The server sends a greeting before the client sends anything.
+	NamesReplies  bool // Classify can name a reply without its request.
+	// The login is an ordinary command: a client may ignore its timeout, and use the connection.
+	LoginIsCommand      bool
+	SlowCommits         bool // The server writes a commit log, and those writes can be delayed.
 	InProcess           bool // whether the client runs the statements, and only announces them; see package sqlite
 	SnapshotAtFirstRead bool // REPEATABLE READ takes its snapshot at the first read, not at the first statement.
 }
@@ -59,7 +60,8 @@ type Deferred struct {
 	Translate func(reply []byte) []byte
 }
 
-// Protocol is how clients find a database and talk to it. Requests and replies should begin with a message.
+// Protocol is how clients find a database and talk to it. The requests and replies that its methods take should begin
+// at a message boundary.
 type Protocol interface {
 	// LoginOf returns the login of a URL, with defaults.
 	LoginOf(u *url.URL) (Login, error)
@@ -74,8 +76,8 @@ type Protocol interface {
 	Shape(request []byte) string
 	// StateAfter reports whether the end of a reply shows that more will follow, or that a transaction is open.
 	StateAfter(reply []byte) (busy, inTransaction bool)
-	// EndsSetup reports whether a request is the first work of the test; see Setup. inTransaction comes from
-	// StateAfter.
+	// EndsSetup reports whether a request is the first real work of the test, after logins and migrations; see Setup.
+	// inTransaction comes from StateAfter.
 	EndsSetup(s *Setup, request []byte, inTransaction bool) bool
 }
 

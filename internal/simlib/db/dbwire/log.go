@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// ProbeColumn names a column of each query by which windtunnel itself waits for a server. Reports leave these out.
+// ProbeColumn names a column of each query by which windtunnel itself waits for a server. Reports leave these queries
+// out.
 const ProbeColumn = "windtunnel_probe"
 
 // FileLock is the text of the pseudo-statement by which windtunnel takes SQLite's lock for a write.
@@ -18,8 +19,8 @@ type Statement struct {
 	Result string // the first rows, the number of changed rows, or the error
 	Failed bool
 	Cause  Cause
-	// At is when the statement has reached the server, and Done when the server has replied; 0: never. Computing takes
-	// no virtual time, so a statement that takes any time has waited.
+	// At is when the statement has reached the server, and Done when the server has replied, or 0 if it never has.
+	// Computing takes no virtual time, so a statement that takes any time has waited.
 	At, Done time.Duration
 	Transit  time.Duration // the part of Done-At that is not waiting; see Database.InProcess
 	Shared   bool          // whether the statement runs within another sender's transaction; only for SQLite
@@ -140,7 +141,7 @@ func (l *Log) Reply(conn uint64, data []byte, at time.Duration) {
 	}
 }
 
-// Connection is what the decoders of all protocols have.
+// Connection is the state of a connection that the decoders of all protocols share.
 type Connection struct {
 	Log          *Log
 	conn         uint64

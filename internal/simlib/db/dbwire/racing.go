@@ -5,7 +5,7 @@ import "slices"
 // RacingPair returns the two statements of different requests that most likely race, or nil. It prefers a deadlock,
 // then a read that has missed a write, then the transactions of an anomaly, and then a write to a table named in words.
 func RacingPair(all []*Transaction, a Anomaly, words []string) (pair []*Statement) {
-	var highest []bool
+	var highest []bool // the reasons of the best pair so far, the most important first
 	for i, t := range all {
 		for _, other := range Near(all, i) {
 			if t.Request == other.Request || t.Request == 0 {

@@ -9,10 +9,11 @@ import (
 )
 
 // Setup follows the requests of a connection, to distinguish the requests that prepare a server from the work of a
-// test. Preparing is logging in, probing, changing the schema, and what migration tools do around that.
+// test. Preparing means logging in, checking that the server is up, changing the schema, and the bookkeeping of
+// migration tools.
 type Setup struct {
 	changesSchema bool // The open transaction has changed the schema, so all of it is a migration.
-	InBlock       bool // The client has sent BEGIN, and takes its transaction to be open.
+	InBlock       bool // The client has sent BEGIN, and considers its transaction open.
 }
 
 var (

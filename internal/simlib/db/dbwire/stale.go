@@ -103,7 +103,8 @@ func writeSameRow(a, b *Statement) bool {
 	return len(a.Changes) > 0 && len(b.Changes) > 0 && a.Conflicts(b.Access)
 }
 
-// writeSkew looks for two transactions that write different rows, each of which the other's sender has read before.
+// writeSkew looks for t and a transaction in near that write different rows, where each sender has read the other's row
+// before it was written. near has the transactions shortly before and after t.
 func writeSkew(t *Transaction, near []*Transaction) Anomaly {
 	for _, other := range near {
 		if !t.changesRows() || other.Statements[0].At < t.Statements[0].At || !other.changesRows() {

@@ -39,8 +39,8 @@ type Verdict struct {
 	Tables          []string // Tables is set for Restless and SkippedRows.
 	// Uncompared says that an Equivalent run has checked no write: the requests change only these random columns.
 	Uncompared []string
-	// Throttled says that an Equivalent run has checked nothing, because the service has let in at most one request.
-	// That is no reason to end a search: the service may have a quota, and a race in which two requests pass it.
+	// Throttled says that an Equivalent run has checked nothing, because the service's rate limiter has let in at most
+	// one request. That is no reason to end a search: in another run, a race may let two requests pass the limit.
 	Throttled bool
 	// MayBeTimeout says that an Equivalent run has a server error that the delays of the search may have caused.
 	MayBeTimeout bool
@@ -77,11 +77,12 @@ type Culprit int
 // The culprits.
 const (
 	Service Culprit = iota
-	Outside         // a limiter, or a fault that the test has injected
+	Outside         // a rate limiter, or a fault that the test has injected
 	Delay           // see Verdict.MayBeTimeout
 )
 
-// Check judges runs of one group of requests. It keeps its serial runs, so judging further runs needs few new ones.
+// Check judges runs of one group of requests. It keeps its serial runs, so that judging further runs needs few new
+// serial runs.
 type Check struct {
 	// Requests has a text for each request, such as its URL and body.
 	Requests []string
@@ -99,14 +100,15 @@ type Check struct {
 	err       error
 }
 
-// serialOrder is what is known about one order.
+// serialOrder is what is known about one serial order. The order is repeated in several ways (see Repetition) to learn
+// which of its values vary from run to run.
 type serialOrder struct {
 	*Reference
 	order      []int
-	needsPlain bool
-	plainRuns  int
-	slowed     bool
-	prompted   bool
+	needsPlain bool // The Shifted repetition has left differences that only a Plain repetition can explain.
+	plainRuns  int  // the number of Plain repetitions so far
+	slowed     bool // The Slow repetitions were tried.
+	prompted   bool // The Prompt repetitions were tried.
 }
 
 // Concurrent judges a run in which all requests were sent at about the same time. ended lists them in the order in
@@ -210,7 +212,7 @@ func (c *Check) explain(run Run, orders [][]int) Verdict {
 func (c *Check) matches(run Run, s *serialOrder, plainRuns int) bool {
 	for c.err == nil && !c.isEqual(run, s) {
 		switch {
-		case !s.probed:
+		case !s.probed: // The order has had no Shifted repetition yet.
 			s.needsPlain = s.Learn(c.run(s.order, Shifted), Shifted)
 		case s.needsPlain || s.plainRuns < plainRuns:
 			s.needsPlain, s.plainRuns = false, s.plainRuns+1
@@ -223,7 +225,8 @@ func (c *Check) matches(run Run, s *serialOrder, plainRuns int) bool {
 	return true
 }
 
-// matchesWithTime is the last attempt to explain a run by an order. It may need further kinds of repetitions.
+// matchesWithTime is the last attempt to explain a run by an order: it tolerates differences in stored times and
+// durations. It may need further kinds of repetitions.
 func (c *Check) matchesWithTime(run Run, s *serialOrder) bool {
 	return c.matchesWithLateTimes(run, s) || c.matchesWithSeconds(run, s)
 }

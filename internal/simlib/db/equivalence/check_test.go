@@ -24,8 +24,8 @@ func rowsOf(texts ...[]string) (rows []Row) {
 	return rows
 }
 
-// runOf returns a run that begins after some minutes and has the table t. Rows are written as "a|1; b|2", and the first
-// column is the key.
+// runOf returns a run that begins some minutes after epoch, with the rows of the table t before and after its requests.
+// Rows are written as "a|1; b|2", and the first column is the key.
 func runOf(minutes int, before, after string, responses ...Response) Run {
 	started := epoch.Add(time.Duration(minutes) * time.Minute)
 	state := func(text string, at time.Duration) State {
@@ -51,6 +51,8 @@ func sentences(differences []Difference) string {
 	return strings.Join(all, "\n")
 }
 
+// Values that differ between two serial runs are generated, like tokens and times, and need not be equal in the
+// compared run. Each case has the rows before all runs, and after a serial run, its repetition and the compared run.
 func TestValuesAreComparedByTheirOrigin(t *testing.T) {
 	const (
 		a, b, c, d = "Zk3+9aQ/x1Lm0pRt", "7hG-2bnV_q8sWe4Y", "Pq0o5iU6yT1rE3wA", "m4N8b/V2c+X6z0Lk"
@@ -187,9 +189,9 @@ func TestVerdictsOnFailedRequests(t *testing.T) {
 	unauthorized := Response{Rejected, "401", 401, ""}
 	for name, test := range map[string]struct {
 		serial              func([]int, Repetition) (Run, error)
-		after               string
-		second              Response
-		concurrent, retried Finding
+		after               string   // the rows after the checked run
+		second              Response // the response to its second request
+		concurrent, retried Finding  // the findings of Check.Concurrent and Check.Retried
 	}{
 		"both work":                   {works, "n|2", ok, Equivalent, Equivalent},
 		"a lost update":               {works, "n|1", ok, NoOrder, NoOrder},
@@ -227,8 +229,9 @@ func TestDifferingResponsesAreDistinguishedFromWrongData(t *testing.T) {
 	}
 }
 
+// A run that cannot be checked gets a finding that says why. It is neither a pass nor a race.
 func TestWhatCannotBeCheckedIsNoPassAndNoRace(t *testing.T) {
-	restless := runOf(0, "n|0", "n|1", ok)
+	restless := runOf(0, "n|0", "n|1", ok) // its table keeps changing after the requests
 	restless.Restless = []string{"t"}
 	for name, test := range map[string]struct {
 		run    Run
@@ -278,6 +281,7 @@ func TestIDsInTheStartingStateAreRenamedUnlessARequestNamesThem(t *testing.T) {
 	require.Equal(t, UnequalStarts, judge("DELETE /users/1", "2|ann"))
 }
 
+// A Shifted serial run has advanced the database's ID sequences, so a request that names an ID behaves differently.
 func TestWrongDataIsFoundEvenIfShiftedSequencesBreakARequest(t *testing.T) {
 	check := Check{Requests: []string{"POST /orders/1/pay"}, Serial: func(_ []int, kind Repetition) (Run, error) {
 		if kind == Shifted {
@@ -364,7 +368,7 @@ func TestRefusedLoginsMustBothBeCounted(t *testing.T) {
 	require.False(t, v.OnlyResponses())
 }
 
-func TestARefusedRequestWithoutEffectIsNoWrongData(t *testing.T) {
+func TestARefusedRequestWithoutEffectIsNotWrongData(t *testing.T) {
 	const right, responses, wrong = "right", "only responses differ", "wrong data"
 	for second, want := range map[Response]string{
 		{Rejected, "412", 412, ""}:                                     right,

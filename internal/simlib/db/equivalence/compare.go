@@ -24,14 +24,16 @@ type Comparison struct {
 	Differences []Difference
 	renamedIDs  []Difference // renamedIDs has the IDs of the starting state that the two runs give to different rows.
 
-	hasCloseTimes bool                 // The runs may be Different only because of times that are seconds apart.
+	hasCloseTimes bool                 // The runs may be Different only because of stored times that are seconds apart.
 	tolerated     map[string]Tolerance // for Equal: see Check.ToleratedTimes
 }
 
-// Compare compares a run with the reference. A request that has no definite response in the run may have had any.
+// Compare compares a run with the reference, which is a serial run. A request without a definite response in the run
+// matches any response.
 //
 // The starting states may differ in fresh values. Other differences between them are accepted only if they evidently
-// had no effect: the requests change none of these tables, and the runs end alike without the help of random values.
+// had no effect: the requests change none of the tables that differ, and the runs end alike without any value being
+// excused as random.
 func (r *Reference) Compare(run Run) Comparison {
 	m := &matcher{
 		renaming:  renaming{forward: map[name]name{}, backward: map[name]name{}},
@@ -53,7 +55,11 @@ func (r *Reference) Compare(run Run) Comparison {
 	return Comparison{Result: Equal, tolerated: m.tolerated}
 }
 
-// compare returns the differences in the sections of one phase, and extends the renaming by the rows that match.
+// compare returns the differences in the sections of one phase, and extends the renaming by the rows that match. A
+// section is a table or a response, and the phase is before or after the requests.
+//
+// It first pairs rows loosely, where each pair may have a renaming of its own. Then it pairs them strictly, under one
+// renaming for all rows. A slot is a row of the reference that needs a partner.
 func (m *matcher) compare(sections []*section) (differences []Difference) {
 	var slots []slot
 	var strict []*pairing

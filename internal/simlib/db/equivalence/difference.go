@@ -21,12 +21,14 @@ const (
 	MissingRow // Only the reference has the row, which is in Expected.
 )
 
-// Difference is one place at which a run differs from a reference.
+// Difference is one cell, row or response in which a run differs from the reference: a run of the same requests in a
+// serial order.
 type Difference struct {
 	Kind    DifferenceKind
 	Table   string // Table is empty for a response.
 	Request int    // Request is the number of the request whose response differs, from 1. It is 0 for a table.
-	// Key identifies the row in the run, as in "name = ann". Without a primary key, it has the first equal cells.
+	// Key identifies the row in the run, as in "name = ann". Without a primary key, it has the first cells that are
+	// equal in both runs.
 	Key string
 	// Column is followed by the path within a JSON document, as in "payload.total". For a response, it is that path.
 	Column           string
@@ -68,7 +70,7 @@ func (m *matcher) describe(p *pairing) (differences []Difference) {
 	expected, actual := p.unpaired()
 	expected = expected[:min(len(expected), maxUnpaired)]
 	place := Difference{Table: p.table, Request: p.request}
-	for i, row := range p.expected { // A left-over row may be a stale form of an optional row, so both are shown.
+	for i, row := range p.expected { // An extra row may be a stale form of an optional row, so both are shown.
 		if p.optional[i] && p.partner[i] < 0 && slices.ContainsFunc(actual, p.sharesKeyWith(row)) {
 			expected = append(expected, row)
 		}
@@ -113,8 +115,8 @@ func (s *section) sharesKeyWith(row *node) func(*node) bool {
 	}
 }
 
-// counterpart returns the index of the actual row that is another version of an expected row, or -1. If the table has
-// the right number of rows, it takes the most similar row.
+// counterpart returns the index of the actual row that is another version of an expected row, or -1. If no row has the
+// same key, but the table has the right number of rows (rightSize), it takes the most similar row.
 func (s *section) counterpart(row *node, actual []*node, rightSize bool) int {
 	if same := slices.IndexFunc(actual, s.sharesKeyWith(row)); same >= 0 {
 		return same
@@ -214,8 +216,8 @@ func (d Difference) Describe(how, otherwise string) string {
 	}
 }
 
-// firstDifference returns the number of characters before two texts differ. It passes over words that may be fresh
-// tokens, if anything else differs.
+// firstDifference returns the number of characters before two texts differ. If anything else differs, it skips the
+// words that look like randomly generated tokens, which differ in every run.
 func firstDifference(actual, expected string) (position int) {
 	own, others := splitWords(actual), splitWords(expected)
 	i := 0

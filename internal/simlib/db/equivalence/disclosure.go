@@ -13,10 +13,10 @@ import (
 // Client is what the sender of the requests knows.
 type Client struct {
 	Sent, Received []string // the bodies of its earlier requests and responses
-	Requests       []string // the URLs and the bodies of the judged requests
+	Requests       []string // the URLs and the bodies of the concurrent requests that are being checked
 	OnlyReads      bool     // These requests have safe methods, so their purpose is the response.
 	Headers        []string // the Response.Header of its earlier responses
-	LogsIn         bool     // The judged requests are named like requests whose purpose is a credential.
+	LogsIn         bool     // Their names suggest that their purpose is to get a credential, as in "login".
 }
 
 // sentPlace is the source that is reported for a secret that the client has sent, and that the service does not store
@@ -61,9 +61,9 @@ func (c Client) countDisclosures(run Run) map[string]int {
 	return counts
 }
 
-// visitSecrets calls visit with the values that the requests have erased, and with the credentials in the rows that
-// they have changed. A write often responds with its whole row, so for writes a value counts as a secret only if the
-// client has not received it before.
+// visitSecrets calls visit with the values that the requests have erased from the database, and with the credentials in
+// the rows that they have changed. A write often responds with its whole row, so for writes a value counts as a secret
+// only if the client has not received it before.
 func (c Client) visitSecrets(run Run, visit func(place, value string)) {
 	isNew := func(value string) bool { return countContaining(c.Received, value) == 0 }
 	hasErased := false
@@ -94,7 +94,8 @@ func (c Client) visitSecrets(run Run, visit func(place, value string)) {
 
 // values returns the texts of the leaves, without the keys of JSON objects.
 func (n *node) values() (texts []string) {
-	if n.shape == leaf || strings.HasPrefix(n.text, "eyJ") { // See stringNode.
+	// "eyJ" begins a JWT, which counts as one value; see stringNode.
+	if n.shape == leaf || strings.HasPrefix(n.text, "eyJ") {
 		return []string{n.text}
 	}
 	for i, child := range n.children {

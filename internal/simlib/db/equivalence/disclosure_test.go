@@ -6,14 +6,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// In each case, two concurrent requests both get the text "swordfish". That is reported only if the text is a secret,
+// which each serial order hands out just once.
 func TestOnlyASecretThatSerialOrdersHandOutOnceIsDisclosedTwice(t *testing.T) {
 	const body = `{"text":"swordfish"}`
 	shown, known := Response{Responded, "200 " + body, 200, ""}, []string{body}
 	for name, test := range map[string]struct {
+		// before and after are the row of the table t, as "key|value", before and after the run. column names the
+		// value's column.
 		before, after, column string
 		client                Client
 		always                bool // Serial orders show it twice, too.
-		want                  string
+		// want is the reported source of the secret, such as "table.column". It is empty if nothing is reported.
+		want string
 	}{
 		"a deleted row":      {before: "a|swordfish", want: "t."},
 		"an erased cell":     {before: "a|swordfish", after: "a|NULL", want: "t."},

@@ -7,16 +7,17 @@ import (
 	"time"
 )
 
-// A stored duration in whole seconds looks constant in serial runs, but changes if requests are delayed or cross the
-// end of a second. A Slow repetition shows which numbers are such durations. They may then differ by at most the
-// seconds that have elapsed. The tolerance is this tight so that a fast run still reveals a lost update of a token
-// bucket.
+// A service may store a duration in whole seconds. It looks constant in serial runs, but changes if requests are
+// delayed or cross the end of a second. To learn which numbers are such durations, the serial run is repeated with a
+// second for each round trip (a Slow repetition). These numbers may then differ by at most the seconds that have
+// elapsed. The tolerance is this tight so that a fast run still reveals a lost update of a token bucket.
 
 // Period is the time from the sending of the first request until the last response. With the zero value, durations must
 // match exactly.
 type Period struct{ From, To time.Time }
 
-// secondsOver returns by how many whole seconds a duration may be longer than in another period.
+// secondsOver returns by how many whole seconds a duration that was measured during p may exceed the same duration
+// measured during other.
 func (p Period) secondsOver(other Period) int64 {
 	const minDelay = 150 * time.Millisecond // A delay this long may change a rounding, or the age of a row.
 	seconds := p.To.Unix() - p.From.Unix()
@@ -26,7 +27,7 @@ func (p Period) secondsOver(other Period) int64 {
 	return seconds
 }
 
-// growth returns the difference of two words that are whole numbers, such as "3", "3s" or "3.0".
+// growth returns to minus from, for two words that are whole numbers, such as "3", "3s" or "3.0".
 func growth(from, to string) (_ int64, ok bool) {
 	parse := func(word string) (int64, error) {
 		number, fraction, _ := strings.Cut(strings.TrimSuffix(word, "s"), ".")
@@ -40,7 +41,8 @@ func growth(from, to string) (_ int64, ok bool) {
 	return b - a, errA == nil && errB == nil
 }
 
-// learnSeconds marks a number that a Slow repetition has changed.
+// learnSeconds marks the number p as an elapsed or a remaining duration if it has grown or shrunk in a Slow repetition.
+// text is its value in that repetition.
 func (l *learner) learnSeconds(p *pattern, text string) {
 	switch by, ok := growth(p.text, text); {
 	case !ok, p.origin != computed, l.followsClock(p.text, text):
@@ -51,6 +53,7 @@ func (l *learner) learnSeconds(p *pattern, text string) {
 	}
 }
 
+// matchSeconds reports whether text differs from the duration p by no more than the timing of the two runs explains.
 func (m *matcher) matchSeconds(p *pattern, text string) bool {
 	by, ok := growth(p.text, text)
 	if p.origin == remaining {
@@ -60,7 +63,8 @@ func (m *matcher) matchSeconds(p *pattern, text string) bool {
 	return ok && by <= other.secondsOver(own) && -by <= own.secondsOver(other)
 }
 
-// mayCountSeconds reports whether time may explain a difference of a run, so that a Slow repetition is worth its cost.
+// mayCountSeconds reports whether elapsed seconds may explain a difference between a run and the reference, so that a
+// Slow repetition is worth its cost.
 func (r *Reference) mayCountSeconds(run Run) bool {
 	most := max(run.Busy.secondsOver(r.run.Busy), r.run.Busy.secondsOver(run.Busy))
 	return most > 0 && slices.ContainsFunc(r.Compare(run).Differences, func(d Difference) bool {
@@ -74,8 +78,8 @@ func (r *Reference) mayCountSeconds(run Run) bool {
 	})
 }
 
-// matchesWithSeconds tries to explain a run by stored durations. If requests time out in the Slow repetition, it tries
-// a LessSlow repetition.
+// matchesWithSeconds reports whether a run equals a serial order once stored durations are allowed to differ. If
+// requests time out in the Slow repetition, it learns the durations from a LessSlow repetition.
 func (c *Check) matchesWithSeconds(run Run, s *serialOrder) bool {
 	if s.slowed || run.Busy == (Period{}) || !s.mayCountSeconds(run) {
 		return false

@@ -15,9 +15,11 @@ func TestAStoredDurationMayDifferByTheElapsedSeconds(t *testing.T) {
 		return run
 	}
 	for name, test := range map[string]struct {
-		serial, slow, lessSlow, run string // Without slow, a request times out.
-		took                        time.Duration
-		want                        Finding
+		// The stored value: in a normal serial run, in the serial runs with slow and less slow round trips, and in the
+		// concurrent run that is judged. An empty value means that a request of that serial run times out.
+		serial, slow, lessSlow, run string
+		took                        time.Duration // how long the requests of the concurrent run have taken
+		want                        Finding       // NoOrder: no serial order explains the run
 	}{
 		"a duration":                     {"0", "7", "", "1", delayed, Equivalent},
 		"a duration within a text":       {"took 0s", "took 7s", "", "took 1s", delayed, Equivalent},

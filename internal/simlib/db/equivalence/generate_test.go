@@ -19,9 +19,9 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// A generated service has one handler. It adds a purchase order with fresh values (new IDs, tokens and times), reads
-// something, writes what follows from that, and responds. With a lock around the read and the write, the service is
-// correct. Without one, requests that all read before any of them writes have a race.
+// generated describes a random service with one handler. It adds a purchase order with fresh values (new IDs, tokens
+// and times), reads something, writes what follows from that, and responds. With a lock around the read and the write,
+// the service is correct. Without a lock, requests that all read before any of them writes have a race.
 type generated struct {
 	Race       race
 	Locked     bool
@@ -44,6 +44,7 @@ const (
 	wrongReference race = "wrong reference" // An item belongs to the latest order.
 )
 
+// wrapping says whether a fresh value is stored alone, within JSON or within a sentence.
 type wrapping string
 
 const (

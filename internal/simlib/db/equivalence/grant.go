@@ -74,11 +74,11 @@ func (r Run) redirectsElsewhere(other Run) bool {
 type grantCounter struct {
 	Client
 	finder  credentialFinder
-	ignored []string // sources
+	ignored []string // the sources whose credentials do not count
 }
 
-// ignore notes the credentials of a refusal or an earlier response. A service may renew these with every response, as
-// it does with an encrypted session. So they count only for a login.
+// ignore excludes the sources of the credentials in a refusal or an earlier response. A service may renew these
+// credentials with every response, as it does with an encrypted session. So they count only for a login.
 func (g *grantCounter) ignore(r Response) {
 	if g.LogsIn {
 		return
@@ -95,6 +95,7 @@ func (g *grantCounter) count(run Run) (count int, source string) {
 	for _, r := range run.Responses {
 		texts = append(texts, r.Header+r.Text)
 	}
+	// isOwn reports whether a credential was newly issued for one response: neither the data nor the client had it.
 	isOwn := func(c credential) bool {
 		_, isTime := parseTime(c.value, run.Started)
 		// Two JSON Web Tokens that are signed in the same second may be equal.
@@ -118,7 +119,7 @@ func (g *grantCounter) count(run Run) (count int, source string) {
 // signature of the current second. source is where the judged run had its credential. A value from that source counts
 // even if it does not look like a token.
 func (g *grantCounter) countSerial(run Run, source string) (count int) {
-	const minLength = len("deleted") + 1 // PHP removes a cookie with that value.
+	const minLength = len("deleted") + 1 // PHP removes a cookie by setting it to "deleted".
 	grants := func(c credential) bool {
 		return !slices.Contains(g.ignored, c.source) &&
 			(isToken(c.value) || isJWT(c.value) || c.source == source && len(c.value) >= minLength)
@@ -133,8 +134,8 @@ func (g *grantCounter) countSerial(run Run, source string) (count int) {
 
 func isJWT(text string) bool { return strings.HasPrefix(text, "eyJ") && strings.Count(text, ".") == 2 }
 
-// credentialFinder knows the names of credentials. Its patterns are compiled when they are needed, because the work of
-// a package's initialization is part of the stored failures of tests that import it.
+// credentialFinder knows the names of credentials. Its patterns are not compiled at package initialization, because
+// that work would change the runs of tests that import the package, and their stored failures would not replay.
 type credentialFinder struct{ field, cookie, harmless, parameter *regexp.Regexp }
 
 func newCredentialFinder() credentialFinder {

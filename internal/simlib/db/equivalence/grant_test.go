@@ -25,10 +25,12 @@ func TestASecondSuccessIsAFindingOnlyIfItGetsADistinctCredential(t *testing.T) {
 		return Response{max(outcome, Responded), text, status, header}
 	}
 	for name, test := range map[string]struct {
-		first, second, earlier string // second is the response to the second request of a serial order
+		// The responses to the first and the second request of a serial order, and a response that the client has
+		// received before both. In the concurrent run, both requests get the response first.
+		first, second, earlier string
 		concurrent             string // replaces first in the concurrent run
-		logsIn                 bool
-		want                   string
+		logsIn                 bool   // the requests are named like logins
+		want                   string // where the credential that was granted twice is; "": no finding
 	}{
 		"a token":          {first: `200 {"access_token":"NEW"}`, second: "403", want: "the field access_token"},
 		"a nested token":   {first: `200 {"session":{"id":"NEW"}}`, second: "409", want: "the field session.id"},

@@ -6,17 +6,21 @@ import (
 	"strconv"
 )
 
-// A learner compares a serial run with its repetition, and marks the fresh values: IDs, random tokens and times.
+// A learner compares a serial run (the reference) with its repetition, and marks the fresh values: IDs, random tokens
+// and times. It walks the trees of their rows and responses, and records in the pattern of each text of the reference
+// where that text comes from (see origin). Repetition describes how the kinds of repetitions differ.
 type learner struct {
 	reference    *Reference
-	other        *Run
+	other        *Run // the repetition
 	kind         Repetition
 	behavesAlike bool // The repetition has the same outcomes and numbers of rows.
-	unexplained  bool // A Shifted repetition has a difference that may be random, or an effect of the shift.
+	// A repetition with shifted ID sequences has a difference that may be random, or an effect of the shift.
+	unexplained bool
 	// values has the cells of the repetition. It is nil until it is needed.
 	values map[string]bool
 }
 
+// learnBag compares two unordered lists of nodes, such as the rows of a table, after pairing their elements.
 func (l *learner) learnBag(expected, actual []*node) {
 	for i, partner := range align(expected, actual) {
 		if partner >= 0 {
@@ -41,6 +45,7 @@ func (l *learner) learnNode(n, other *node) {
 	}
 }
 
+// learnText compares a text of the reference with the repetition's text, word by word if both have the same layout.
 func (l *learner) learnText(p *pattern, text string) {
 	if p.text == text && p.origin != token {
 		return
@@ -67,7 +72,8 @@ func (l *learner) learnText(p *pattern, text string) {
 	}
 }
 
-// learnFrame handles a text whose random part has punctuation of its own, such as a password.
+// learnFrame handles a text whose random part has punctuation of its own, such as a password. It treats the text as one
+// word between a constant prefix and suffix, its frame. own and others are the words of the two texts.
 func (l *learner) learnFrame(p *pattern, own, others []string, text string) {
 	if l.kind != Plain {
 		l.unexplained = true
@@ -82,6 +88,7 @@ func (l *learner) learnFrame(p *pattern, own, others []string, text string) {
 	l.learnWord(p.parts[0], text[len(prefix):len(text)-len(suffix)])
 }
 
+// learnWord sets the origin of a single word, given the word that the repetition has in its place.
 func (l *learner) learnWord(p *pattern, text string) {
 	switch {
 	case l.kind == Slow:

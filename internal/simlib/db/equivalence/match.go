@@ -5,10 +5,12 @@ import (
 	"strconv"
 )
 
-// A name is a fresh value of one run: an ID with its database sequence, or a random token, whose sequence is empty.
+// A name is a fresh value, one that may differ from run to run: an ID with its database sequence, or a random token,
+// whose sequence is empty.
 type name struct{ sequence, text string }
 
-// renaming is a one-to-one mapping from the fresh values of a reference to the fresh values of another run.
+// renaming is a one-to-one mapping from the fresh values of a reference (a serial run) to the fresh values of another
+// run.
 type renaming struct {
 	forward, backward map[name]name
 	added             []name // added lists the keys of forward in the order in which they were bound.
@@ -40,15 +42,15 @@ type matcher struct {
 	renaming
 	reference *Reference
 	other     *Run
-	phase     phase
-	steps     int  // steps counts the pairs of rows that were tried.
-	sawRandom bool // sawRandom says that a value was accepted only because it is random.
+	phase     phase // whether the rows are from before or after the requests
+	steps     int   // steps counts the pairs of rows that were tried.
+	sawRandom bool  // sawRandom says that a value was accepted only because it is random.
 	// sawCloseTimes says that two times were rejected only by areClose.
 	sawCloseTimes bool
 	tolerated     map[string]Tolerance // by column
 
-	table, column string // the place of the value that is being compared
-	old           map[columnID]map[string]bool
+	table, column string                       // the place of the value that is being compared
+	old           map[columnID]map[string]bool // the cache of oldWords
 }
 
 type columnID struct {
@@ -109,6 +111,7 @@ func (m *matcher) matchBag(expected, actual []*node) bool {
 	return true
 }
 
+// matchText reports whether a text of the other run matches the pattern of a value of the reference.
 func (m *matcher) matchText(p *pattern, text string) bool {
 	switch p.origin {
 	case computed, clock:
@@ -142,7 +145,7 @@ const minUnlikely = 6
 // areStoredCredentials reports whether two random values of the starting states look like signed tokens or one-time
 // codes. These may differ: they also differed between the serial runs, so whatever depends on them is known to be
 // random. Short values and numbers in a table that the requests change are excluded, because they may select a behavior
-// that no serial run has had.
+// that no serial run has had. own is the value of the reference.
 func (m *matcher) areStoredCredentials(own, other string) bool {
 	const minWithoutDigits = 16
 	isCredential := func(text string) bool {
@@ -176,6 +179,8 @@ func (m *matcher) matchTimes(p *pattern, text string) bool {
 	})
 }
 
+// matchID reports whether an ID of the reference can be renamed to the ID in text, and if so adds the pair. After the
+// requests, a new ID must map to a new ID, and any other unpaired ID to itself.
 func (m *matcher) matchID(p *pattern, text string) bool {
 	own, _ := strconv.ParseInt(p.text, 10, 64) // A pattern from a sequence is always a number.
 	other, err := strconv.ParseInt(text, 10, 64)

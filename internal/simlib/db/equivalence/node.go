@@ -23,13 +23,14 @@ const (
 )
 
 // A node is a row, a response, or a part of either. JSON is taken apart, so that a field with a fresh value (a
-// generated ID, token or time) does not hide differences in other fields.
+// generated ID, token or time) does not hide differences in other fields. The nodes of a run are compared with the
+// nodes of a reference, which is a serial run.
 type node struct {
 	shape    shape
 	name     string // name is the name of the column or field, or the index in an array.
 	text     string
 	children []*node
-	pattern  *pattern // pattern describes a leaf of a reference. It is nil until it is needed.
+	pattern  *pattern // pattern describes the fresh parts of a reference's leaf. It is nil until it is needed.
 	// unstable says that serial runs differ even in the shape of this node, so anything matches it.
 	unstable bool
 }
@@ -59,8 +60,8 @@ func rowNode(columns []Column, row Row) *node {
 
 var statusAndJSON = regexp.MustCompile(`(?s)^(\d{3}) ([{[].*)$`)
 
-// responseNode returns a response as a row with one cell. Lists of objects have no order in it: they are usually rows,
-// which the service has sorted by a fresh value or not at all.
+// responseNode returns a response as a row with one cell. JSON arrays of objects in it are compared in any order: they
+// are usually database rows, which the service has sorted by a fresh value or not at all.
 func responseNode(r Response) *node {
 	cell := textNode(r.Text, true)
 	if parts := statusAndJSON.FindStringSubmatch(r.Text); parts != nil {
@@ -85,8 +86,9 @@ func textNode(text string, unorderedObjects bool) *node {
 	return n
 }
 
-// stringNode returns a leaf, unless the text has JSON objects in base64, as sessions and JSON Web Tokens do. Their
-// other parts are signatures and the times of signing, and are left out.
+// stringNode returns a leaf, unless the text has JSON objects in base64, as sessions and JSON Web Tokens do. Then it
+// returns the list of these objects. The other parts of such a text are signatures and the times of signing, and are
+// left out.
 func stringNode(text string) *node {
 	n := &node{text: text}
 	if !strings.HasPrefix(text, "eyJ") { // base64 for {" followed by a letter
@@ -160,7 +162,8 @@ func (n *node) walk(visit func(*node)) {
 	}
 }
 
-// similarity scores how well other matches n, a node of a reference, by their equal words that are not known as fresh.
+// similarity scores how well other matches n, a node of a reference. It counts the words that both have, except for
+// words that are known to be fresh.
 func (n *node) similarity(other *node) (score int) {
 	switch {
 	case !n.sameShape(other):

@@ -19,8 +19,8 @@ func Permutations(order []int) (all [][]int) {
 	return all
 }
 
-// WithoutFailed returns the orders with and without each of the requests that have failed. The orders without them come
-// first, because most requests that fail have no effect.
+// WithoutFailed adds, for each request that has failed, the orders that leave it out. These shorter orders come first,
+// because most requests that fail have no effect.
 func WithoutFailed(orders [][]int, failed func(request int) bool) [][]int {
 	for _, request := range orders[0] {
 		if !failed(request) {

@@ -15,7 +15,8 @@ const (
 	maxUnpaired = 10
 )
 
-// A pairing assigns the actual rows of a section to the expected rows.
+// A pairing assigns the actual rows of a section (one table or one response) to the expected rows, which are from the
+// reference run.
 type pairing struct {
 	*section
 	partner  []int // partner has the index of the actual row for each expected row, or -1.
@@ -162,11 +163,11 @@ func orderSlots(slots []slot) (ordered []slot) {
 	return ordered
 }
 
-// A profile summarizes a row of a reference.
+// A profile summarizes an expected row.
 type profile struct {
 	constant string // constant is the row without its fresh values.
 	fresh    []name // fresh has the values that are renamed.
-	hasBag   bool
+	hasBag   bool   // The row contains an unordered list.
 }
 
 func profileOf(table string, row *node) (p profile) {

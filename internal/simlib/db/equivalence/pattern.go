@@ -4,7 +4,8 @@ import (
 	"strings"
 )
 
-// origin says where a text of a reference comes from, and so what matches it.
+// origin says where a text in a Reference (a serial run that other runs are compared with) comes from, and so which
+// texts of another run match it. A value that is "renamed" may differ in the other run, if it is replaced consistently.
 type origin int
 
 const (
@@ -13,7 +14,7 @@ const (
 	elapsed                 // a number of seconds that grows if the requests take longer
 	remaining               // a number of seconds that shrinks if the requests take longer
 	sequence                // an ID, which is renamed within its sequence
-	derived                 // an ID plus a constant, which is renamed among such numbers
+	derived                 // an ID plus a constant, which is renamed among the other derived numbers
 	token                   // a random and unique value, which is renamed
 	random                  // a random value that may repeat by chance; any text matches
 	words                   // parts from splitWords
@@ -66,10 +67,12 @@ func (p *pattern) walk(visit func(*pattern)) {
 	}
 }
 
+// renamed reports whether the text may differ in another run, if it is replaced consistently.
 func (p *pattern) renamed() bool {
 	return p.origin == sequence || p.origin == derived || p.origin == token
 }
 
+// similarity scores how closely text resembles the pattern, by their equal words. An undivided fresh value scores 0.
 func (p *pattern) similarity(text string) (score int) {
 	own, others := []string{p.text}, []string{text}
 	switch {

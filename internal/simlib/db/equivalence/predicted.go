@@ -7,12 +7,15 @@ import (
 	"strings"
 )
 
-// A service may compute a number from existing IDs, as with max(id) + 1. In a serial run with shifted sequences, the
-// first request's number is unchanged, but the second request's number shifts, and so looks like a new ID. If the
-// comparison could rename the second number to the first, it would miss two invoices with the same number. This file
-// forbids that renaming.
+// Runs may generate different IDs, so the comparison renames the IDs of one run to match the other. It recognizes IDs
+// by a serial run with shifted sequences: a number that moves with a sequence is an ID.
+//
+// But a service may compute a number from existing IDs, as with max(id) + 1; such a number is called predicted. In the
+// shifted run, the first request's number is unchanged, but the second request's number shifts, and so looks like a new
+// ID. If the comparison could rename the second number to the first, it would miss two invoices with the same number.
+// This file forbids that renaming.
 
-// A numberUse is a number in a new row or a response of a reference.
+// A numberUse is a number in a new row or in a response of a reference, which is a serial run.
 type numberUse struct {
 	place string // the table, the column, and the path within JSON
 	value int64
@@ -20,8 +23,9 @@ type numberUse struct {
 	moved *pattern // nil if no number of the cell has moved with a sequence
 }
 
-// markPredicted finds the places in which a number has stayed below all the numbers that have moved with a sequence.
-// A column with the IDs of several tables has no such number if it also stores the ID of the first request.
+// markPredicted finds the places in which a number has not moved, and is below all the numbers that have moved with a
+// sequence. It forbids renaming the moved numbers to that number. A column with the IDs of several tables has no such
+// number if it also stores the ID of the first request.
 func markPredicted(sections []*section) {
 	var uses []numberUse
 	for _, s := range sections {
@@ -42,7 +46,7 @@ func markPredicted(sections []*section) {
 	}
 }
 
-// markPredictedIn takes the numbers of one place, in ascending order.
+// markPredictedIn is markPredicted for the numbers of one place, which must be in ascending order.
 func markPredictedIn(uses []numberUse) {
 	first := slices.IndexFunc(uses, func(u numberUse) bool { return u.moved != nil })
 	if first < 0 {

@@ -6,8 +6,12 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
+// A comparison renames the IDs that a run has drawn from a sequence, because they may differ between equal runs. It
+// must still notice if a run has the same number twice where the serial run has two different numbers.
 func TestRenamingNeverMergesTwoNumbers(t *testing.T) {
 	for name, c := range map[string]struct {
+		// The rows of a table, written as "key|value; key|value": after a serial run, after its repetition with the ID
+		// sequence advanced by 100, and after the run that is compared with them.
 		serial, shifted, run string
 		want                 Result
 	}{

@@ -6,18 +6,19 @@ import (
 	"strconv"
 )
 
-// ResponsePlace stands for all responses in RandomPlaces.
+// ResponsePlace is the element of RandomPlaces that stands for the responses, as opposed to a column.
 const ResponsePlace = "(responses)"
 
 // RandomPlaces returns the columns, as in "visits.port", that are not compared in full because the serial runs differ
-// in them. IDs, tokens and times are compared, unless tokens cannot be renamed.
+// in them. IDs, tokens (unique random values) and times also differ, but are compared: IDs and tokens up to a
+// consistent renaming. Columns with tokens are listed only if the serial runs allow no such renaming.
 func (c *Check) RandomPlaces() []string {
 	places, _ := c.UncomparedPlaces()
 	return places
 }
 
-// UncomparedPlaces returns RandomPlaces, and the columns with a token that contains a number. Such a token is renamed
-// as a whole, so the number is not compared.
+// UncomparedPlaces returns RandomPlaces, and the columns with a token that contains a number. Renaming replaces a whole
+// token, so the number in it is not compared.
 func (c *Check) UncomparedPlaces() (places, numbered []string) {
 	for _, s := range c.orders {
 		for id, row := range s.nodes {
@@ -47,6 +48,8 @@ func (n *node) hasNumberedToken() (found bool) {
 	return found || slices.ContainsFunc(n.children, (*node).hasNumberedToken)
 }
 
+// isRandom reports whether any part of a node varies between serial runs in a way that cannot be compared. tokensRepeat
+// says that tokens cannot be renamed, and so count as random.
 func (n *node) isRandom(tokensRepeat bool) (found bool) {
 	if n.pattern != nil {
 		n.pattern.walk(func(p *pattern) {
@@ -62,7 +65,7 @@ func (n *node) isRandom(tokensRepeat bool) (found bool) {
 // separate fields, because one column may hold a counter in one row and a random measurement in the next.
 type field struct{ table, key, path string }
 
-// visitFields calls visit with each leaf in the rows that the requests have left.
+// visitFields calls visit with each scalar value in the rows that the tables have after the requests.
 func (r *Reference) visitFields(visit func(field, *pattern)) {
 	var walk func(field, *node)
 	walk = func(f field, n *node) {
@@ -96,7 +99,7 @@ func (r *Reference) fixedKey(table string, row *node) (key string) {
 	return key
 }
 
-// randomFields returns the fields in which the repetitions of any order have shown a random value.
+// randomFields returns the fields that had a random value when any of the serial orders was repeated.
 func (c *Check) randomFields() map[field]bool {
 	fields := map[field]bool{}
 	for _, s := range c.orders {
@@ -116,7 +119,8 @@ func (r *Reference) markRandom(fields map[field]bool) (changed bool) {
 	return changed
 }
 
-// uncomparedWrites returns the random columns that some order changes, if it changes nothing else but times.
+// uncomparedWrites returns the random columns that a serial order changes, if that order changes nothing else but
+// times. The comparison cannot see the effect of such an order.
 func (c *Check) uncomparedWrites() (places []string) {
 	for _, s := range c.orders {
 		if s.probed {

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// A service may pick the row that it changes at random, as a sharded counter does. No pairing of rows can tell whether
-// such a table is right, so a difference in it is no finding.
+// A service may pick the row that it changes at random, as a sharded counter does. Comparing the rows of two runs
+// cannot tell whether such a table is right, so a difference in it is not reported as a bug.
 
-// learnRandomRows notes the tables in which the reference and a repetition each change a row that the other run leaves
-// unchanged.
+// learnRandomRows notes the tables in which rows are picked at random. In such a table, the reference (a serial run)
+// and its repetition each change a row that the other run leaves unchanged.
 func (r *Reference) learnRandomRows(repeated *Run) {
 	for _, table := range storedTables(r.run.Before) {
 		if !r.run.changes(table) || !repeated.changes(table) {
@@ -57,8 +57,9 @@ func (r *Run) partitionKeys(table string) (changed []string, kept map[string]boo
 	return slices.DeleteFunc(changed, func(key string) bool { return kept[key] }), kept
 }
 
-// withoutRandomRows removes from a NoOrder verdict the differences in tables whose changed rows are picked at random.
-// If no other table differs from some order, the run cannot be judged.
+// withoutRandomRows takes a verdict that no serial order matches (NoOrder), and removes the differences in tables whose
+// changed rows are picked at random. If these were the only stored differences from some serial order, the run cannot
+// be judged, and the result is Unstable.
 func (c *Check) withoutRandomRows(v Verdict) Verdict {
 	var evidence []Difference
 	for _, m := range v.Mismatches {

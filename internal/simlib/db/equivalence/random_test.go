@@ -10,7 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// judgeAgainst judges a run of two requests. serial returns the nth serial run of an order.
+// judgeAgainst judges a concurrent run of two requests. serial returns the nth serial run of an order.
+//
+// The tests build runs with runOf(minutes, before, after, responses...), where before and after are the rows of table
+// t, such as "a|1; b|2". A value counts as random if it differs between serial runs of the same order. The finding
+// NoOrder means that no serial order explains the run.
 func judgeAgainst(t *testing.T, run Run, serial func(n int) Run) Verdict {
 	runs := map[int]int{}
 	check := Check{Requests: []string{"a", "b"}, Serial: func(order []int, _ Repetition) (Run, error) {
@@ -97,6 +101,8 @@ func TestARowThatIsPickedAtRandomIsNoFinding(t *testing.T) {
 	require.Equal(t, NoOrder, judgeAgainst(t, run(1, 1), func(int) Run { return run(1, 2) }).Finding)
 }
 
+// A credential that differs between the starting states counts as random, so the check continues and finds the wrong
+// count. Any other difference between the starting states stops the check with UnequalStarts.
 func TestAStoredCredentialDoesNotStopTheCheck(t *testing.T) {
 	for format, want := range map[string]Finding{
 		"/confirm?token=eyJub25jZSI6%dIn0=--5f": NoOrder, "c2lnbmVkOjE3NzMxO%d": NoOrder, "K7-%dQ2X": NoOrder,

@@ -17,8 +17,8 @@ type Reference struct {
 	// tokensRepeat says that serial runs do not agree on which tokens are equal, so they are not renamed.
 	tokensRepeat bool
 	unstable     []Difference        // unstable has the differences between serial runs that no fresh value explains.
-	randomRows   []Difference        // see learnRandomRows
-	looseTimes   map[timeColumn]bool // see learnLooseTimes
+	randomRows   []Difference        // the tables in which serial runs leave different rows; see learnRandomRows
+	looseTimes   map[timeColumn]bool // the columns whose times differ between serial runs; see learnLooseTimes
 }
 
 // NewReference returns a reference that compares all values exactly, except times and the IDs of the starting state.
@@ -26,7 +26,7 @@ func NewReference(serial Run) *Reference {
 	return &Reference{run: &serial, nodes: map[rowID]*node{}, looseTimes: map[timeColumn]bool{}}
 }
 
-// phase is the part of a run that a row belongs to.
+// phase says whether a row is from the state before the requests of a run, or after them.
 type phase int
 
 const (
@@ -47,7 +47,7 @@ type section struct {
 	columns  []Column
 	expected []*node // the rows of the reference
 	optional []bool  // for each expected row, whether the other run may lack it
-	actual   []*node
+	actual   []*node // the rows of the other run
 }
 
 func (r *Run) state(p phase) State {
@@ -136,10 +136,10 @@ type Repetition int
 // The repetitions. Each has other random numbers than the first run, and Shifted and Plain begin later.
 const (
 	First Repetition = iota
-	// Shifted is a run in which each sequence has jumped ahead by another large distance, just before Run.Before was
-	// read. Requests that name a new ID behave differently in it.
+	// Shifted is a run in which each of the database's ID sequences has jumped ahead by a different large distance,
+	// just before Run.Before was read. Requests that name a new ID behave differently in it.
 	Shifted
-	Plain
+	Plain    // differs only in its random numbers and its start time
 	Slow     // Each round trip takes a second.
 	LessSlow // Each round trip takes a fifth of a second.
 	Prompt   // like Plain, but Run.After is read without waiting for background work

@@ -10,15 +10,16 @@ import (
 	"time"
 )
 
-// Run is what one start of a service and some requests have led to.
+// Run is the result of starting a service once and sending it some requests: its responses, and its data before and
+// after.
 type Run struct {
 	Started       time.Time // Started is when the service began to start.
-	Busy          Period
+	Busy          Period    // Busy is the time from the first request until the last response.
 	Before, After State
 	Responses     []Response // Responses has one element for each request, also for those that were not sent.
 	Restless      []string   // Restless names the tables that were still changing when After was read.
-	// Lag bounds by how much the search has delayed work that follows a response. Faulted says that the test has
-	// injected a fault, which may have delayed it without a bound.
+	// Lag is an upper bound on how long the search has delayed work that follows a response. Faulted says that the test
+	// has injected a fault, which may have delayed that work without a bound.
 	Lag     time.Duration `json:",omitempty"`
 	Faulted bool          `json:",omitempty"`
 }
@@ -34,8 +35,8 @@ type State struct {
 // SQLite do.
 const Recycled = " (rowid)"
 
-// ReadsTable is the name of a pseudo-table with the responses to read-only requests, which are sent after the real
-// tables have been read.
+// ReadsTable is the name of a pseudo-table with the responses to read-only requests. These requests are sent after the
+// real tables have been read.
 const ReadsTable = "(later reads)"
 
 // Table is a table of PostgreSQL or MySQL, or the keys of a Redis server. The order of its rows does not matter.
@@ -67,7 +68,7 @@ type Value struct {
 	Null bool
 }
 
-// MarshalText implements encoding.TextMarshaler. Unlike a string of JSON, it keeps bytes that are no UTF-8.
+// MarshalText implements encoding.TextMarshaler. Unlike a JSON string, it keeps bytes that are not valid UTF-8.
 func (v Value) MarshalText() ([]byte, error) {
 	if v.Null {
 		return []byte{}, nil
@@ -116,8 +117,10 @@ func (r *Response) UnmarshalText(text []byte) error {
 	return err
 }
 
+// comparable reports whether the response is compared with the responses of other runs.
 func (r Response) comparable() bool { return r.Outcome == Responded || r.Outcome == Rejected }
 
+// uncertain reports whether it is unknown if the request has taken effect.
 func (r Response) uncertain() bool { return r.Outcome == Errored || r.Outcome == Unknown }
 
 // Throttled reports whether the response comes from a rate limiter, or a limit on concurrent requests. A conflict,
@@ -246,7 +249,7 @@ func (r Run) StoresTime() bool {
 	return false
 }
 
-// drew reports whether the requests have drawn a value from a sequence.
+// drew reports whether the requests have taken the value from a sequence of the database.
 func (r Run) drew(sequence string, value int64) bool {
 	from, to := r.Before.Sequences[sequence], r.After.Sequences[sequence]
 	return from < value && value <= to || to <= value && value < from

@@ -6,11 +6,12 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
+// Both requests succeed in the concurrent run. ExceedsSuccesses reports whether that is more than in any serial order.
 func TestExceedsSuccessesCountsEqualRequestsOnce(t *testing.T) {
 	success, conflict := Response{Outcome: Responded, Status: 200}, Response{Outcome: Declined, Status: 409}
 	refusal := Response{Outcome: Responded, Status: 200, Text: `200 {"ok":false}`}
 	for name, c := range map[string]struct {
-		contents     []string
+		contents     []string // the text of each request
 		afterA, last Response // the second response in the order a, b, and in the order b, a
 		want         bool
 	}{

@@ -6,6 +6,8 @@ import (
 	"time"
 )
 
+// This file recognizes timestamps in the responses and rows of two runs, so that runs which differ only by when they
+// took place count as equivalent.
 const day = 24 * time.Hour
 
 var timeLayouts = []string{
@@ -65,13 +67,14 @@ func resolution(d time.Duration) time.Duration {
 	return time.Millisecond
 }
 
-// reading is a time that was found in a run.
+// reading is a timestamp that was found in a run's responses or rows.
 type reading struct {
 	time time.Time
 	run  *Run
 }
 
-// offsets returns the least and the greatest distance from the run's clock that the reading may have had.
+// offsets bounds how far the reading was from the run's clock when it was produced, which was at some moment between
+// the start and the end of the run.
 func (r reading) offsets(unit time.Duration) (least, greatest time.Duration) {
 	return r.time.Sub(r.run.After.At.Truncate(unit)), r.time.Sub(r.run.Started.Truncate(unit))
 }
@@ -81,8 +84,8 @@ type timeMatch int
 
 const (
 	timesDiffer timeMatch = iota
-	// timesMayMatch means that two times fit the clocks of their runs, but may as well be computed. An example is a
-	// deadline that one run has extended by ten more seconds.
+	// timesMayMatch means that two times fit the clocks of their runs, but their difference may also come from the
+	// program's logic. An example is a deadline that one run has extended by ten more seconds.
 	timesMayMatch
 	timesMatch
 )
@@ -103,7 +106,7 @@ func compareTimes(a, b reading) timeMatch {
 	return timesMatch
 }
 
-// isCoarse reports whether a time is a whole minute, so that an old and a new reading may be equal.
+// isCoarse reports whether a time is a whole minute, so that timestamps from different moments may be equal.
 func isCoarse(t time.Time) bool { return t.Truncate(time.Minute).Equal(t) }
 
 // mayHaveTime is a quick test that is true for every text with a time in it.

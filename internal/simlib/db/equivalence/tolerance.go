@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// compareTimes lets a time come from any moment of its run, which includes the wait for background work. That would
-// hide a lost update that extends a deadline by ten seconds. This file narrows the tolerance to the time that the
-// requests took. A column keeps the wide tolerance only if serial runs show that it needs it: chance or background work
-// sets its times.
+// Two runs store different timestamps, so times are compared with a tolerance. compareTimes (time.go) accepts a time
+// that was computed at any moment of its run, which includes the wait for background work. That would hide a lost
+// update that extends a deadline by ten seconds. This file narrows the tolerance to the time that the requests took. A
+// column keeps the wide tolerance only if serial runs show that it needs it: chance or background work sets its times.
 
 // A Tolerance says how far apart two times were allowed to be. The zero value means that no tolerance was needed.
 type Tolerance int
@@ -26,11 +26,12 @@ type timeColumn struct{ table, name string }
 // slack allows for rounding, and for work that ends just after a response.
 func slack(unit time.Duration) time.Duration { return max(unit, 250*time.Millisecond) }
 
+// commonUnit returns the precision in which two times are compared. A reading is a time that was found in a run's data.
 func commonUnit(a, b reading) time.Duration {
 	return min(resolution(time.Duration(a.time.UnixNano())), resolution(time.Duration(b.time.UnixNano())))
 }
 
-// isNow reports whether the time is what the clock has shown during the requests.
+// isNow reports whether the time lies within Run.Busy, the period from the first request to the last response.
 func (r reading) isNow(unit time.Duration) bool {
 	busy := r.run.Busy
 	if busy == (Period{}) {
@@ -66,7 +67,8 @@ func correspondExactly(a, b reading, unit time.Duration) bool {
 	return isShift(a.run.Before.At, b.run.Before.At) || isShift(a.run.Busy.From, b.run.Busy.From)
 }
 
-// areClose narrows compareTimes for two times that the requests have left, and notes the tolerance that it has needed.
+// areClose narrows compareTimes for two times that the requests have written, and notes the tolerance that it has
+// needed.
 func (m *matcher) areClose(a, b reading) bool {
 	unit, place := commonUnit(a, b), timeColumn{m.table, m.column}
 	needed := WithinRun
@@ -161,8 +163,9 @@ func (r *Reference) learnLooseTimes(repeated *Run) {
 	}
 }
 
-// matchesWithLateTimes tries to explain a run that differs from an order in times that are a few seconds apart. Prompt
-// repetitions show whether the requests have written these times at all.
+// matchesWithLateTimes tries to explain a run that differs from a serial order in times that are a few seconds apart.
+// It repeats the order without waiting for background work (Prompt), which shows whether the requests have written
+// these times at all.
 func (c *Check) matchesWithLateTimes(run Run, s *serialOrder) bool {
 	const repetitions = 2
 	if s.prompted || !s.Compare(run).hasCloseTimes {

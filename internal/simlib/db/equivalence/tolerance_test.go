@@ -9,14 +9,15 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// A timedService stores one time. Its value gets the run, and whether the requests have overlapped.
+// A timedService is a fake service that stores one timestamp, together with the expected result of checking it.
 type timedService struct {
-	value    func(r Run, raced bool) time.Time
-	isLate   bool // The value is missing right after the responses.
+	value    func(r Run, raced bool) time.Time // computes the timestamp; raced means that the requests overlap
+	isLate   bool                              // The timestamp is missing right after the responses.
 	want     Finding
-	reported Tolerance
+	reported Tolerance // the tolerance that the check must report as used
 }
 
+// judge compares a concurrent run of the service with its serial runs.
 func (s timedService) judge(seed uint64, format func(time.Time) string) (Verdict, *Check) {
 	random, starts := rand.New(rand.NewPCG(seed, 0)), 0
 	run := func(kind Repetition, raced bool) Run {
@@ -42,6 +43,7 @@ func (s timedService) judge(seed uint64, format func(time.Time) string) (Verdict
 
 func TestTimesMayDifferByAsMuchAsTheRequestsTook(t *testing.T) {
 	const second = time.Second
+	// either returns a value that adds one offset to a base time in serial runs, and another offset in concurrent runs.
 	either := func(from func(Run) time.Time, serial, concurrent time.Duration) func(Run, bool) time.Time {
 		return func(r Run, raced bool) time.Time {
 			return from(r).Add(map[bool]time.Duration{false: serial, true: concurrent}[raced])
@@ -50,6 +52,8 @@ func TestTimesMayDifferByAsMuchAsTheRequestsTook(t *testing.T) {
 	opened := func(r Run) time.Time { return r.Started.Add(second) }
 	responded := func(r Run) time.Time { return r.Busy.To }
 	jitter := rand.New(rand.NewPCG(1, 1))
+	// An "extension" is a request that moves a stored deadline. "One slot for two" gives both requests the same time,
+	// where serial runs give the second request a later time.
 	for name, s := range map[string]timedService{
 		"a lost extension":   {value: either(opened, 80*second, 70*second), want: NoOrder},
 		"a double extension": {value: either(opened, 70*second, 74*second), want: NoOrder},

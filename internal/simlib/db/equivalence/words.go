@@ -6,6 +6,7 @@ import (
 	"unicode"
 )
 
+// This file splits texts, such as database cells, into words, and recognizes the words that are random in each run.
 const (
 	datePattern = `\d{4}-\d\d-\d\d`
 	timePattern = `\d\d:\d\d(?::\d\d(?:\.\d+)?)?`
@@ -16,7 +17,7 @@ const (
 )
 
 var (
-	// wholeWord matches what is one word wherever it stands.
+	// wholeWord matches UUIDs, dates, addresses and times, which are one word each, whatever surrounds them.
 	wholeWord = regexp.MustCompile(uuidPattern + `|` + datePattern + `(?:[T ]` + timePattern + zonePattern + `?)?|` +
 		addressPattern + `|` + timePattern)
 	// plainWord includes the punctuation of base64 and bcrypt, so that a random token is always one word.
@@ -45,7 +46,8 @@ func splitDigits(word string) []string { return splitAround(digits, word, keep) 
 
 func keep(text string) []string { return []string{text} }
 
-// splitAround returns the matches of a pattern, with the parts of the text between them in their places.
+// splitAround cuts a text into the matches of a pattern and the stretches between them, in order. Each of those
+// stretches is cut further by split.
 func splitAround(pattern *regexp.Regexp, text string, split func(string) []string) (parts []string) {
 	end := 0
 	for _, match := range pattern.FindAllStringIndex(text, -1) {
@@ -106,6 +108,8 @@ func areTokens(a, b string) bool {
 	return different >= minDifferent && isToken(a) && isToken(b) && similarLength(a, b)
 }
 
+// isToken reports whether a text has the form of a random token. It needs minMixed characters if it has a digit, and
+// otherwise minPlain. "eyJ" begins a JSON web token.
 func isToken(text string) bool {
 	const minMixed, minPlain = 8, 16
 	switch {
@@ -119,8 +123,9 @@ func isToken(text string) bool {
 
 func similarLength(a, b string) bool { return 3*len(a) >= 2*len(b) && 3*len(b) >= 2*len(a) }
 
-// shareNumber reports whether two samples of a token have an equal part that ends in digits. It ignores UUIDs, whose
-// equal parts are timestamps, and fewer than four digits after letters, which are usually a version.
+// shareNumber reports whether two samples of a token, split at punctuation, have an equal part that ends in digits. It
+// ignores UUIDs, whose equal parts are timestamps, and fewer than four digits after letters, which are usually a
+// version.
 func shareNumber(a, b string) bool {
 	const uuidSize, uuidHyphens, minSuffix = 36, 4, 4
 	if len(a) == uuidSize && strings.Count(a, "-") == uuidHyphens {

@@ -1,4 +1,4 @@
-// Package migrate reads migrations, and sends them as the tools do for which they were written.
+// Package migrate reads SQL migrations, and sends each to a database as its migration tool would.
 //
 // A Reader turns files and texts into values of Migration, in their order and without the parts that undo them. It
 // knows the conventions of goose, sql-migrate, dbmate, tern, golang-migrate, Flyway and pg_dump. Run sends them to an
@@ -48,8 +48,8 @@ func Run(session dbwire.Session, all []Migration, first ...dbwire.Query) error {
 // Reader turns files and texts into migrations.
 type Reader struct {
 	Folder string // Folder is where relative patterns start.
-	// SecondModel reads migrations in the way that stored failures of the second version of the simulated machine need
-	// (see overlay.Run.SecondModel): the files are sorted by their names, and each file is one query that ends at its
+	// SecondModel reads migrations as an older release did, so that the failure files from that release still replay
+	// (see overlay.Run.SecondModel). The files are sorted by their names, and each file is one query that ends at its
 	// first down section.
 	SecondModel bool
 	Split       func(script string) ([]dbwire.Query, error) // such as ForPostgres

@@ -20,6 +20,8 @@ func sent(all ...Migration) string {
 	return strings.Join(texts, "|")
 }
 
+// In the scripts, "no;" is a statement of a down section, which must not be sent. In the names of the cases, "without"
+// means without a transaction, "the words" are CREATE INDEX CONCURRENTLY, and "mark" is a byte order mark.
 func TestScriptsAreSentAsTheirToolsSendThem(t *testing.T) {
 	const index = "CREATE INDEX CONCURRENTLY ON t (v);"
 	for _, c := range []struct{ name, script, want string }{

@@ -12,7 +12,7 @@ import (
 type Session struct {
 	conn     io.ReadWriteCloser
 	received []byte
-	status   int // of the latest result
+	status   int // the server's status flags in the latest result
 }
 
 // Close logs out, and closes the connection.
@@ -27,7 +27,7 @@ func (s *Session) InTransaction() bool { return s.status&statusInTransaction != 
 // Query runs one or more statements, and returns the result of each statement that has rows.
 func (s *Session) Query(sql string) ([]dbwire.Rows, error) { return s.Run(dbwire.Query{SQL: sql}) }
 
-// Run is like Query, for a part of a script.
+// Run is like Query, for a part of an SQL script. If q has a line number, an error of the server names that line.
 func (s *Session) Run(q dbwire.Query) (results []dbwire.Rows, err error) {
 	if _, err := s.conn.Write(appendPackets(nil, 0, append([]byte{comQuery}, q.SQL...))); err != nil {
 		return nil, err

@@ -28,7 +28,7 @@ const (
 	beforeLogin connectionStage = iota
 	sendingCommands
 	sendingFile // The client sends a file for LOAD DATA LOCAL.
-	unreadable
+	unreadable  // The connection cannot be decoded, so its packets are ignored.
 )
 
 // command is a request whose reply has not ended.
@@ -250,8 +250,8 @@ func (d *decoder) takePrepared(body payload, _ time.Duration) {
 	list(parameters, new([]mysqlType), func() { list(columns, &p.columns, d.endCommand) })
 }
 
-// expectColumns reads a number of column definitions, and the EOF packet that follows them unless the connection has
-// the capability CLIENT_DEPRECATE_EOF. Then it calls a function with that packet's content.
+// expectColumns reads count column definitions into types, and the EOF packet that follows them unless the connection
+// has the capability CLIENT_DEPRECATE_EOF. Finally it passes the content of that packet to then.
 func (d *decoder) expectColumns(
 	c *command, count int, types *[]mysqlType, then func(outcome, time.Duration),
 ) {
@@ -318,7 +318,7 @@ func (d *decoder) takeRow(body payload, at time.Duration) {
 	}
 }
 
-// endResult turns to the next result of a command, or to the next command.
+// endResult logs the end of a result, and continues with the command's next result, or with the next command.
 func (d *decoder) endResult(c *command, o outcome, hasRows bool, at time.Duration) {
 	text, more := c.statements[0], o.status&statusMoreResults != 0
 	if more && (len(c.statements) == 1 || hasRows && text.At(0).Name() == "call") { // The statement has more results.

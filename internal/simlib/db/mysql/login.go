@@ -37,6 +37,8 @@ func Connect(conn io.ReadWriteCloser, database string) (*Session, error) {
 
 // Connect logs in.
 func (l Login) Connect(conn io.ReadWriteCloser) (*Session, error) {
+	// Messages of caching_sha2_password: the server's marker for more data, its two replies to a password hash, and the
+	// client's request for the public key.
 	const moreData, accepted, needsPassword, asksForKey = 1, "\x01\x03", "\x01\x04", 2
 	s := &Session{conn: conn}
 	var salt []byte
@@ -77,8 +79,8 @@ func (l Login) Connect(conn io.ReadWriteCloser) (*Session, error) {
 // saltOf returns the salt in a server's greeting. It skips the capability flags, because every server supports the
 // capabilities that this client asks for.
 func saltOf(greeting payload) []byte {
-	const id, firstPart, between, secondPart = 4, 8, 19, 12
-	greeting.string() // the version
+	const id, firstPart, between, secondPart = 4, 8, 19, 12 // sizes of the greeting's fields, in bytes
+	greeting.string()                                       // the version
 	greeting.take(id)
 	first := greeting.take(firstPart)
 	greeting.take(between)

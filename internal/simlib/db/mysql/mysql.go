@@ -55,15 +55,16 @@ func (protocol) Environ(env []string, port int, _ []dbwire.Login) []string {
 	return append(env, "MYSQL_HOST=127.0.0.1", fmt.Sprint("MYSQL_TCP_PORT=", port))
 }
 
-// tracker follows a connection to MySQL as far as fault injection needs that, in every run. A request alone does
-// not tell what a reply is about: it may name a prepared statement by a number, or have no reply at all.
+// tracker follows a connection to MySQL in every run, in just enough detail for fault injection. A request alone does
+// not tell what a reply is about: the request may name a prepared statement by a number, or have no reply at all.
 type tracker struct {
 	latest    []byte            // the request to which the server replies next
 	prepared  map[uint32][]byte // a comQuery for each prepared statement
 	remaining int               // bytes of the client's latest packet that are still to come
 }
 
-// follow turns the execution of a prepared statement into a query with its text.
+// follow takes the next data of either direction, and returns the request to which the server replies. It returns the
+// execution of a prepared statement as a query with the statement's text.
 func (t *tracker) follow(data []byte, isRequest bool) (request []byte) {
 	if !isRequest {
 		t.notePrepared(data)

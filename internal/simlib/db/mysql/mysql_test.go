@@ -13,8 +13,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/internal/dialogue"
 )
 
-// examples/mysql/servers compares the decoder with real servers. The tests here have what its driver never sends.
+// examples/mysql/servers compares the decoder with real servers. The tests here cover traffic that the database driver
+// of that example never sends.
 
+// packets frames the bodies as MySQL packets with consecutive sequence numbers.
 func packets(sequence byte, bodies ...string) (all string) {
 	for i, body := range bodies {
 		all += string(appendPackets(nil, sequence+byte(i), []byte(body)))
@@ -29,11 +31,13 @@ func littleEndian(n uint64, size int) (text string) {
 	return text
 }
 
+// okPacket returns the body of an OK packet with a number of affected rows and the server's status flags.
 func okPacket(changed byte, status uint64) string {
 	return "\x00" + string([]byte{changed}) + "\x00" + littleEndian(status, 2) + "\x00\x00"
 }
 
-// mysqlDialogue returns a session of a client with some capabilities. Its first turn is empty: the server begins.
+// mysqlDialogue returns the traffic of a session of a client with some capability flags. The elements alternate between
+// the client and the server. The first is empty, because the server speaks first.
 func mysqlDialogue(capabilities uint64) []string {
 	when := func(capability uint64, with, without string) string {
 		if capabilities&capability != 0 {
@@ -91,6 +95,7 @@ func TestMySQLTrafficIsReadWithAnyCapabilitiesHoweverItIsSplit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 100 {
 		capabilities := randomCapabilities(random)
+		// Each line is a transaction: whether it has committed, and then its statements with their results.
 		require.Equal(t, []string{
 			"false | BEGIN → BEGIN | SELECT v FROM t → (5) (NULL) | SELECT v, '?' FROM t WHERE k = -7 → (100)" +
 				" | SELECT v, '?' FROM t WHERE k = 8 → ERROR 1213 (40001): Deadlock found",
@@ -183,7 +188,8 @@ func TestAccessOfMySQLStatements(t *testing.T) {
 	require.Empty(t, access("SELECT v INTO @v FROM t").Written)
 }
 
-// At REPEATABLE READ, a read that follows the other commit still has the old value. The write then changes nothing.
+// At REPEATABLE READ, a read that follows the other connection's commit still returns the old value. The write that is
+// based on that read then changes no row, but is still a lost update.
 func TestALostUpdateIsFoundWithTheSnapshotOfMySQL(t *testing.T) {
 	for level, want := range map[string]int{dbwire.RepeatableRead: 1, dbwire.ReadCommitted: 0} {
 		log, at := dbwire.Log{Database: Database, Isolation: level}, time.Duration(0)
@@ -209,6 +215,7 @@ func TestALostUpdateIsFoundWithTheSnapshotOfMySQL(t *testing.T) {
 	}
 }
 
+// The setup is the phase in which a client only prepares the server: it logs in, probes, and changes the schema.
 func TestAMySQLMigrationDoesNotEndTheSetup(t *testing.T) {
 	setup := dbwire.Setup{}
 	ends := func(sql string) bool { return Database.EndsSetup(&setup, []byte(packets(0, "\x03"+sql)), false) }

@@ -19,14 +19,14 @@ var (
 		`begin\s+not\s+atomic|if|case|while|repeat|loop|for)\b`)
 )
 
-// SplitScript returns the statements of a script that begins at a line, without their delimiters and the comments
-// between them. It splits as the client mysql does, and follows the command DELIMITER.
+// SplitScript returns the statements of a script, without their delimiters and the comments between them. line is the
+// number of the script's first line. It splits as the client mysql does, and follows the command DELIMITER.
 //
-// Migration tools also take a routine whose semicolons no DELIMITER protects. Only the server can tell where that ends,
-// so it is one query together with the statements that follow it.
+// Migration tools also accept a stored routine with semicolons in its body but without a DELIMITER command. Only the
+// server can tell where such a routine ends, so it becomes one query together with the statements that follow it.
 func SplitScript(script string, line int) (all []dbwire.Query) {
 	delimiter := ";"
-	compound := -1 // the offset of the last query, if that takes the following statements
+	compound := -1 // the offset of such a routine, to which later statements are added; -1 if none
 	for at := 0; at < len(script); {
 		rest := script[at:]
 		size := max(dialect.SpaceSize(rest), len(clientComment.FindString(rest)))

@@ -20,6 +20,7 @@ const (
 	errorDeadlock      = 1213
 )
 
+// causes classifies error numbers: a deadlock, a duplicate key, and a foreign key without a parent row.
 var causes = map[int]dbwire.Cause{errorDeadlock: dbwire.Deadlocked, 1062: dbwire.NotUnique, 1452: dbwire.NoParent}
 
 func beginsTransaction(s sqltext.Tokens) bool {
@@ -48,8 +49,8 @@ func (d *decoder) endTransaction(committed bool) {
 	d.Open, d.inTransaction, d.nextIsolation = nil, false, ""
 }
 
-// noteSuccess takes the status after a statement. If no transaction is open, the server has committed the statement and
-// all earlier statements, even if the client has not asked for a commit.
+// noteSuccess handles the server's status flags after a successful statement. If no transaction is open, the server has
+// committed the statement and all earlier statements, even if the client has not asked for a commit.
 func (d *decoder) noteSuccess(s *dbwire.Statement, text sqltext.Tokens, status int) {
 	d.inTransaction = status&statusInTransaction != 0
 	if text.At(0).Name() == "set" {

@@ -37,9 +37,9 @@ var integerSizes = map[byte]int{
 // prepared is a prepared statement.
 type prepared struct {
 	sql      string
-	count    int            // of the parameters
-	types    []mysqlType    // of the parameters; later executions may omit them
-	columns  []mysqlType    // of the result; MariaDB does not send them again
+	count    int            // the number of parameters
+	types    []mysqlType    // the types of the parameters; later executions may omit them
+	columns  []mysqlType    // the types of the result's columns; MariaDB does not send them again
 	longData map[int][]byte // the parameters that were sent ahead of the next execution
 }
 
@@ -53,7 +53,7 @@ func (p *prepared) addLongData(body payload) {
 
 // bind returns the parameters of a comExecute as SQL. The body begins after the ID of the statement.
 func (p *prepared) bind(body payload, hasAttributes bool) []string {
-	const iterations = 4
+	const iterations = 4 // the size of the iteration count, which follows one byte of flags
 	count := p.count
 	body.take(1 + iterations)
 	if hasAttributes && count > 0 {
@@ -96,7 +96,7 @@ func hasBit(bitmap []byte, i int) bool { return i/8 < len(bitmap) && bitmap[i/8]
 
 // mysqlRow returns a row as SQL.
 func mysqlRow(body payload, columns []mysqlType, isBinary bool) string {
-	const firstBit = 2
+	const firstBit = 2 // the NULL bitmap of a binary row begins with two unused bits
 	var values []string
 	if isBinary {
 		body.take(1)

@@ -36,7 +36,7 @@ func ConnectAs(conn io.ReadWriter, user, database string) (*Session, error) {
 // Query runs one or more statements, and returns the result of each statement that has rows.
 func (s *Session) Query(sql string) ([]dbwire.Rows, error) { return s.Run(dbwire.Query{SQL: sql}) }
 
-// Run is like Query, for a part of a script.
+// Run is like Query, but takes a dbwire.Query, which may also have its line in an SQL script and the input of a COPY.
 func (s *Session) Run(q dbwire.Query) ([]dbwire.Rows, error) {
 	if strings.Contains(q.SQL, "\x00") {
 		return nil, errors.New("the SQL has a zero byte")

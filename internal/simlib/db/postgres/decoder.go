@@ -45,6 +45,7 @@ type request struct {
 	rows      []string          // the first rows of the result
 }
 
+// causes maps SQLSTATE codes to the kinds of errors.
 var causes = map[string]dbwire.Cause{"40P01": dbwire.Deadlocked, "23505": dbwire.NotUnique, "23503": dbwire.NoParent}
 
 func (protocol) NewDecoder(c dbwire.Connection, _ []byte) dbwire.Decoder {
@@ -168,7 +169,7 @@ func (d *decoder) Reply(data []byte, at time.Duration) {
 	}
 }
 
-// advance takes a part of the reply to the first pending request.
+// advance processes one message of the reply to the first pending request.
 func (d *decoder) advance(kind byte, body fields, at time.Duration) {
 	r := d.pending[0]
 	ends := false
@@ -242,6 +243,8 @@ func (d *decoder) endOfBatch() int {
 	return last + 1
 }
 
+// ready handles ReadyForQuery: it ends the batch of pending requests, and the open transaction if the server is outside
+// of one.
 func (d *decoder) ready(outsideTransaction bool, at time.Duration) {
 	d.pending = d.pending[d.endOfBatch():]
 	if outsideTransaction && d.Open != nil {

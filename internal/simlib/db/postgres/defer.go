@@ -6,9 +6,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// deferCommit implements dbwire.Database.DeferCommit. In the extended protocol, a statement outside of a transaction
-// block commits only at the next Sync message, and a Flush message makes the server send the result before that. A
-// simple query is translated to the extended protocol.
+// deferCommit implements dbwire.Database.DeferCommit: it splits an autocommit statement into its execution and its
+// commit. In the extended protocol, a statement outside of a transaction block commits only at the next Sync message,
+// and a Flush message makes the server send the result before that. A simple query is translated to the extended
+// protocol.
 func deferCommit(request []byte) (_ dbwire.Deferred, ok bool) {
 	var kinds []byte
 	var last fields

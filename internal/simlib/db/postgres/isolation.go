@@ -7,6 +7,8 @@ import (
 
 const levelPattern = `(serializable|repeatable\\? read|read\\? committed|read\\? uncommitted)`
 
+// These patterns match statements that set the isolation level of the open transaction (levelClause, levelOfNow), that
+// set the default level (defaultLevel), or that may affect the default in any way (aboutDefault).
 var (
 	levelClause  = regexp.MustCompile(`(?i)^(?:begin|start|set transaction)\b[^;]*isolation level ` + levelPattern)
 	levelOfNow   = regexp.MustCompile(`(?i)^set (?:local )?transaction_isolation\W+(?:to\W+)?` + levelPattern)

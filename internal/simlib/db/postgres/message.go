@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// The messages of PostgreSQL's protocol, version 3, that matter here. Both directions use some of the same letters.
+// The message types of PostgreSQL's protocol, version 3, that matter here. The client sends the send… types, and the
+// server sends the got… types. Some letters are used in both directions.
 const (
 	sendQuery    = 'Q'
 	sendParse    = 'P'
@@ -73,7 +74,7 @@ func (f *fields) unsigned(size int) (n uint64) {
 func (f *fields) uint16() int { return int(f.unsigned(2)) }
 func (f *fields) int32() int  { return int(int32(f.unsigned(4))) }
 
-// numbers reads a count, and as many numbers of a size.
+// numbers reads a count, and then that many numbers of size bytes each.
 func (f *fields) numbers(size int) (all []int) {
 	for n := f.uint16(); n > 0 && len(*f) > 0; n-- {
 		all = append(all, int(f.unsigned(size)))
@@ -100,7 +101,7 @@ func (f *fields) values() (all [][]byte) {
 
 // columns reads the names and types of gotColumns.
 func (f *fields) columns() (names []string, types []int) {
-	const origin, sizeAndFormat = 6, 8
+	const origin, sizeAndFormat = 6, 8 // skipped bytes: table OID and column number; type size, modifier and format
 	for n := f.uint16(); n > 0 && len(*f) > 0; n-- {
 		names = append(names, f.string())
 		f.take(origin)

@@ -53,7 +53,8 @@ func (protocol) Environ(env []string, port int, logins []dbwire.Login) []string 
 		"PGUSER="+logins[0].User, "PGDATABASE="+logins[0].Database, "PGSSLMODE=disable")
 }
 
-// Shape returns the name of a prepared statement, or the shape of the SQL.
+// Shape returns the name of the prepared statement that a request runs, or else the request's SQL without its values;
+// see sqltext.Shape.
 func (protocol) Shape(request []byte) string {
 	kind, body, _ := cutMessage(&request)
 	if kind == sendBind {

@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/internal/dialogue"
 )
 
+// These functions encode messages of PostgreSQL's wire protocol and their fields. short and long are integers of 16 and
+// 32 bits, and complete is a CommandComplete message.
 func message(kind byte, body string) string { return string(appendSized([]byte{kind}, body)) }
 func short(n int) string                    { return string(binary.BigEndian.AppendUint16(nil, uint16(n))) }
 func long(n int) string                     { return string(binary.BigEndian.AppendUint32(nil, uint32(n))) }
@@ -21,7 +23,7 @@ func complete(tag string) string            { return message('C', tag+"\x00") }
 
 var startup = string(appendSized(nil, "\x00\x03\x00\x00user\x00postgres\x00\x00"))
 
-// A dialogue has what the client sends and what the server replies, in turns.
+// postgresDialogue has what the client sends and what the server replies, in turns.
 var postgresDialogue = []string{
 	long(8) + long(80877103), "N", // no TLS
 	startup, message('R', long(0)) + message('Z', "I"),
@@ -88,9 +90,7 @@ func TestOnlyRepliesThatMakeAChangeFinalAcknowledgeIt(t *testing.T) {
 	}
 }
 
-// anomaliesOf runs a schedule of lines such as "a: BEGIN". Each statement affects one row. Lines with the same letter
-// come from the same goroutine of one client. Lines with the same digit come from the same connection of a client
-// without goroutines.
+// anomaliesOf returns the kinds of the anomalies in a schedule; see transactionsOf.
 func anomaliesOf(schedule string) (kinds []dbwire.AnomalyKind) {
 	for _, a := range dbwire.FindAnomalies(transactionsOf(schedule)) {
 		kinds = append(kinds, a.Kind)
@@ -98,6 +98,10 @@ func anomaliesOf(schedule string) (kinds []dbwire.AnomalyKind) {
 	return kinds
 }
 
+// transactionsOf decodes a schedule of statements such as "a: BEGIN; b: BEGIN". Statements with the same letter come
+// from the same goroutine of one client. Statements with the same digit come from the same connection of a client whose
+// goroutines are unknown. Each statement affects one row, unless it ends with "-- no rows", "-- fails" (a duplicate
+// key) or "-- no parent" (a violated foreign key).
 func transactionsOf(schedule string) []*dbwire.Transaction {
 	log, status := dbwire.Log{Database: Database}, map[string]string{}
 	for i, line := range strings.Split(schedule, ";") {

@@ -17,9 +17,9 @@ var (
 	routineHead   = regexp.MustCompile(`(?i)^create\s+(or\s+replace\s+)?(function|procedure)\s`)
 )
 
-// SplitScript returns the statements of a script that begins at a line, without the comments between them. It splits
-// as psql does: at semicolons outside of quotes, comments, parentheses and the bodies of BEGIN ATOMIC. A command of
-// psql is a query that begins with a backslash.
+// SplitScript returns the statements of a script, without the comments between them. line is the number of the script's
+// first line. It splits as psql does: at semicolons outside of quotes, comments, parentheses and the bodies of BEGIN
+// ATOMIC. A meta-command of psql is returned as a query that begins with a backslash.
 func SplitScript(script string, line int) (all []dbwire.Query) {
 	for script != "" {
 		size := dialect.SpaceSize(script)

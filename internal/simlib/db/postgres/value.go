@@ -29,13 +29,14 @@ const (
 	typeJSONB       = 3802
 )
 
-// elementTypes has the types of the elements of common arrays.
+// elementTypes maps the OIDs of common array types to the OIDs of their elements.
 var elementTypes = map[int]int{
 	1000: typeBool, 1005: typeInt2, 1007: typeInt4, 1016: typeInt8, 1009: 25, 1015: 1043, 1022: typeFloat8,
 	1185: typeTimestampTZ, 1231: typeNumeric, 2951: typeUUID, 3807: typeJSONB,
 }
 
-// literals returns values as SQL. If formats has one element, it applies to all values; if it is empty, all are text.
+// literals returns values as SQL literals. A format is 0 for text and 1 for binary. If formats has one element, it
+// applies to all values; if it is empty, all are text.
 func literals(values [][]byte, types, formats []int) []string {
 	all := make([]string, len(values))
 	for i, value := range values {

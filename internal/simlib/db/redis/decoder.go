@@ -27,8 +27,8 @@ const (
 	respBlobError = '!'
 	respPush      = '>'
 	respMap       = '%'
-	respAggregate = "*~>%"
-	respBlob      = "$=!"
+	respAggregate = "*~>%" // the first bytes of arrays, sets, pushes and maps
+	respBlob      = "$=!"  // the first bytes of strings that have a length prefix
 )
 
 const maxDepth = 32 // of nested values
@@ -148,7 +148,8 @@ func accessOf(command string, args []string) dbwire.Access {
 
 var ttlCommands = strings.Fields("EXPIRE PEXPIRE EXPIREAT PEXPIREAT SETEX PSETEX GETEX HEXPIRE HPEXPIRE")
 
-// transientEffects estimates Statement.SetsTTL and Statement.Publishes. For a script, it goes by the quoted words.
+// transientEffects estimates whether a command sets an expiry time, and whether it publishes a message. For a Lua
+// script, it looks at the quoted words in the script.
 func transientEffects(command string, args []string) (setsTTL, publishes bool) {
 	words := []string{command}
 	switch {

@@ -40,6 +40,7 @@ func (protocol) NewDecoder(c dbwire.Connection, _ []byte) dbwire.Decoder {
 	return &decoder{Connection: c}
 }
 
+// setupCommands inspect or prepare the server. They do not count as a test's first real work; see dbwire.Setup.
 var setupCommands = strings.Fields(`PING ECHO INFO TIME COMMAND CONFIG CLUSTER SCRIPT FUNCTION ACL FLUSHALL FLUSHDB
 	QUIT`)
 
@@ -48,6 +49,7 @@ func (p protocol) EndsSetup(_ *dbwire.Setup, request []byte, _ bool) bool {
 	return name != "" && !slices.Contains(handshakeCommands, name) && !slices.Contains(setupCommands, name)
 }
 
+// Classify implements dbwire.Protocol. If a request has several pipelined commands, the last write among them decides.
 func (protocol) Classify(request, _ []byte) (class dbwire.ReplyClass, name string) {
 	for {
 		v, rest, ok := cutValue(request, 0)

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/internal/dialogue"
 )
 
+// redisDialogue is the traffic of one connection: the client's bytes and the server's bytes, in turns.
 var redisDialogue = []string{
 	"*2\r\n$5\r\nhello\r\n$1\r\n3\r\n", "%1\r\n$5\r\nproto\r\n:3\r\n",
 	"*3\r\n$6\r\nscript\r\n$4\r\nload\r\n$8\r\nreturn 1\r\n", "$2\r\nid\r\n",
@@ -29,6 +30,8 @@ func TestTrafficBecomesTransactionsHoweverItIsSplitOrDamaged(t *testing.T) {
 	require.NoError(t, dialogue.Damage(Database, redisDialogue, "\x00\x01\xff\x1b-9*$%EZCD", 1500))
 }
 
+// A command's class says whether its reply acknowledges a write. The setup of a test, such as logins, ends with the
+// first command that does real work.
 func TestCommandsAreClassifiedAndEndTheSetup(t *testing.T) {
 	for command, want := range map[string]dbwire.ReplyClass{
 		"incr": dbwire.Acknowledge, "get": dbwire.OtherReply, "hello": dbwire.Handshake,

@@ -29,7 +29,7 @@ const (
 	defaultQuietPeriod = 12 * time.Second // longer than the interval of a worker that runs every ten seconds
 )
 
-// Mode has the name of a check, and says how it sends its requests.
+// Mode has the name of a check, and a phrase for messages that says how the check sends its requests.
 type Mode struct{ Name, How string }
 
 // The modes.
@@ -52,9 +52,9 @@ type Check struct {
 	Mode      Mode
 	Requests  []Request
 	AreCopies bool           // The requests are interchangeable, so one serial run stands for all their orders.
-	Control   string         // is passed to the start function of serial runs
+	Control   string         // names the control run that is being made, if any; the start function gets it in its Plan
 	Saved     *dbstate.Saved // the data with which each run begins, if a cluster serves several runs
-	// Aside runs send, which sends requests that are not judged. It is used if one cluster serves several runs.
+	// Aside calls send, which sends requests that are not judged. It is used if one cluster serves several runs.
 	Aside func(send func())
 	// Inspect may add to the state that a run has left.
 	Inspect func(*equivalence.State)
@@ -63,8 +63,9 @@ type Check struct {
 	Baseline bool // The run has no delays and no injected faults.
 	Replaced bool // A serial run has replaced the judged run's cluster.
 	timing   timing
-	faulted  bool          // The test has injected a fault of its own.
-	quiet    time.Duration // replaces the quiet period if the service has turned out to have a slow worker
+	faulted  bool // The test has injected a fault of its own.
+	// Replaces the quiet period (see readAtRest) if the service has turned out to have a slow worker.
+	quiet time.Duration
 
 	start   func(Plan) dbstate.Service
 	started bool
@@ -81,8 +82,8 @@ func New(host *dbstate.Host, mode Mode, start func(Plan) dbstate.Service) *Check
 // A Sender sends requests, and stores the response to each.
 type Sender func(responses []equivalence.Response)
 
-// Run starts the service, sends the requests and judges them. In a process that exists for a shared serial run, it
-// makes that run and ends the test.
+// Run starts the service, sends the requests and judges them. The host makes each shared serial run once for a whole
+// search, in a process of its own. In such a process, Run makes that serial run and ends the test.
 func (c *Check) Run(
 	send Sender, decide func(*equivalence.Run) (equivalence.Verdict, error),
 ) (equivalence.Run, equivalence.Verdict) {
@@ -228,6 +229,7 @@ func (c *Check) Settle(run *equivalence.Run) {
 	c.readAtRest(run)
 }
 
+// readAtRest ends a run with its data, once the data has not changed for the quiet period.
 func (c *Check) readAtRest(run *equivalence.Run) {
 	run.After, run.Restless = c.Data.ReadAtRest(cmp.Or(c.quiet, c.Data.Service.Quiet, defaultQuietPeriod))
 	c.Inspect(&run.After)

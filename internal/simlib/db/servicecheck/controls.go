@@ -16,7 +16,7 @@ import (
 // blame decides what has caused the server error of a request. It implements equivalence.Check.Blame.
 func (s *Serial) blame(run equivalence.Run, request int) (equivalence.Culprit, error) {
 	if s.c.faulted {
-		return equivalence.Outside, nil
+		return equivalence.Outside, nil // an injected fault explains the error
 	}
 	t := s.c.timing
 	t.inProcess = s.c.Data.Service.SQL.Kind == control.SQLite && s.c.Mode != Retried
@@ -41,7 +41,7 @@ func (t timing) blame(
 	for 2*latency < min(t.took[request], t.delay+2*usual) {
 		latency *= 2
 	}
-	if t.inProcess {
+	if t.inProcess { // SQLite has no network, so its usual round trip is nearly instant.
 		usual, t.stalled = 10*time.Microsecond, true
 	}
 	slow, err := get(Plan{Order: t.ended, Latency: latency})
@@ -51,9 +51,9 @@ func (t timing) blame(
 	if !t.stalled || t.conflict {
 		return equivalence.Service, nil
 	}
-	// A wait for a lock times out only beside another request, so send the request with a copy, which needs the same
-	// locks, and then with the other requests. Blame the delay only if a slow network causes more errors than the usual
-	// network: a race would occur in both.
+	// A wait for a lock times out only while another request runs. So send the request concurrently with a copy of
+	// itself, which needs the same locks, and then with the other requests. Blame the delay only if a slow network
+	// causes more errors than the usual network: a race would occur in both.
 	countErrors := func(order []int, latency time.Duration) int {
 		run, failed := get(Plan{Order: order, Latency: latency, Together: true})
 		err = cmp.Or(err, failed)
@@ -69,8 +69,9 @@ func (t timing) blame(
 	return equivalence.Service, err
 }
 
-// HasQuota reports whether the service admits one request and, even after a pause, refuses the others after asking its
-// database. A rate limiter would admit them after the pause, or refuse them without asking the database.
+// HasQuota reports whether the service's refusals come from a quota in its database, and not from a rate limiter. That
+// is so if it admits the first request and, even after a pause, refuses the others after a query. A rate limiter would
+// admit them after the pause, or refuse them without a query.
 func (s *Serial) HasQuota() (bool, error) {
 	run, err := s.Get(Plan{Order: s.c.indexes(), Spaced: true})
 	if errors.Is(err, errNotShared) {
@@ -84,7 +85,8 @@ func (s *Serial) HasQuota() (bool, error) {
 // request.
 const longQuietPeriod = 6 * time.Minute
 
-// awaitsSlowWorker reports whether a verdict depends only on tables that still change after the default quiet period.
+// awaitsSlowWorker reports whether a verdict depends only on tables that still change after the default quiet period,
+// the time for which a run waits for background work before it reads the data.
 func (s *Serial) awaitsSlowWorker(v equivalence.Verdict) bool {
 	if len(v.Mismatches) == 0 || v.Finding == equivalence.UnequalStarts || v.OnlyResponses() ||
 		s.c.Data.Service.Quiet > 0 {

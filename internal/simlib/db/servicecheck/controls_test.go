@@ -24,10 +24,10 @@ func TestControlRunsDecideWhetherAServerErrorIsATimeout(t *testing.T) {
 	race := func(p Plan) bool { return p.Together }
 	stalled := timing{delay: 200 * ms, stalled: true}
 	for name, c := range map[string]struct {
-		status string
-		timing timing
-		fails  func(Plan) bool
-		want   equivalence.Culprit
+		status string              // the failed response: its status code, and perhaps its body
+		timing timing              // how the search has delayed the failing run
+		fails  func(Plan) bool     // whether a control run with this plan fails, too
+		want   equivalence.Culprit // what is blamed for the error
 	}{
 		"no delay":                  {"500", timing{}, timeout, equivalence.Service},
 		"a timeout":                 {"500", stalled, timeout, equivalence.Delay},

@@ -23,7 +23,8 @@ func (c *Check) ListRequests(run equivalence.Run) string {
 	return b.String()
 }
 
-// Explain returns the lines that say what a verdict means. how is Mode.How, or says how a control was sent.
+// Explain returns the lines that say what a verdict means. how is a phrase that says how the requests were sent, such
+// as "concurrently".
 func Explain(v equivalence.Verdict, how string) string {
 	const ignore = "or leave it out with Ignore\n"
 	if v.Granted != "" {
@@ -77,7 +78,7 @@ func Explain(v equivalence.Verdict, how string) string {
 	}
 }
 
-// Doubt says why a run that equals a serial order is no pass. It is empty for a pass.
+// Doubt says why a run does not count as a pass, although it equals a serial order. It is empty for a pass.
 func Doubt(v equivalence.Verdict) string {
 	switch {
 	case v.MayBeTimeout:
@@ -89,6 +90,8 @@ func Doubt(v equivalence.Verdict) string {
 	return ""
 }
 
+// describeMismatches lists the first differences between a run and some serial orders. how says how the run's requests
+// were sent, and otherwise returns the corresponding phrase for an order.
 func describeMismatches(mismatches []equivalence.Mismatch, how string, otherwise func(order []int) string) string {
 	const maxOrders, maxDifferences = 3, 3
 	var b strings.Builder

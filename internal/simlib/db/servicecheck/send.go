@@ -16,12 +16,13 @@ type timing struct {
 	// delay bounds by how much the search may have lengthened one round trip.
 	delay    time.Duration
 	stalled  bool // The search has stalled a request, for whose locks another request may have waited.
-	conflict bool // see control.EndSlowReplies
+	conflict bool // a database has reported a deadlock, a serialization failure or a constraint error
 	// inProcess says that the database is SQLite, whose statements have round trips only because of the search.
 	inProcess bool
 }
 
-// Send is the Sender of the check's mode.
+// Send sends the check's requests: one by one with faults and retries in the mode Retried, and otherwise concurrently.
+// It is a Sender.
 func (c *Check) Send(responses []equivalence.Response) {
 	if c.Mode == Retried {
 		c.sendWithRetries(responses)
@@ -95,6 +96,8 @@ func (c *Check) SendInOrder(responses []equivalence.Response) (settles bool) {
 	return reply.Order.Settles
 }
 
+// sendWithRetries sends the requests one by one, each while faults are injected. It retries a request that has failed,
+// without faults.
 func (c *Check) sendWithRetries(responses []equivalence.Response) {
 	// Quick retries use up the dead connections in the service's pool. The later, slower retries wait for a lease to
 	// expire.
@@ -118,7 +121,7 @@ func (c *Check) setFaults(r control.Request) {
 	c.Host.Do(r)
 }
 
-// sendPlanned sends the requests of a serial run or a control.
+// sendPlanned sends the requests of a serial run or a control run, as p describes.
 func (c *Check) sendPlanned(p Plan, responses []equivalence.Response) {
 	if p.Latency > 0 {
 		c.Host.Do(control.Request{Action: control.Latency, Min: p.Latency, Max: p.Latency})
@@ -151,6 +154,7 @@ func (c *Check) sendAfterPause(request Request) equivalence.Response {
 	return response
 }
 
+// indexes returns the indexes of all requests, in ascending order.
 func (c *Check) indexes() (all []int) {
 	for i := range c.Requests {
 		all = append(all, i)

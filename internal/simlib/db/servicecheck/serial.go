@@ -8,9 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// Plan says what a serial run or a control does.
+// Plan says what a serial run or a control run does. A serial run sends the requests of a group one by one.
 type Plan struct {
-	Order []int
+	Order []int // the indexes of the requests, in the order in which they are sent
 	Kind  equivalence.Repetition
 	// Number counts the earlier runs of the same order. Each repetition begins at a later time, and has other random
 	// numbers.
@@ -23,22 +23,26 @@ type Plan struct {
 	Together bool // sends the requests at once; Run.Responses is then in the order of Order
 }
 
-// A Place says where serial runs begin. Starting a service is slow, and its memory cannot be restored.
+// A Place says in which cluster serial runs are made. It matters because starting a service is slow, and a service that
+// is reused keeps its memory: only its stored data can be restored.
 type Place int
 
 // The places.
 const (
-	// Restored is the current cluster, with Check.Saved. These runs do not wait for background work.
+	// Restored is the current cluster, with its data restored from Check.Saved before each run. These runs do not wait
+	// for background work.
 	Restored Place = iota
-	// Shared is a new cluster for each run, which the host starts once for a search, in a process of its own.
+	// Shared is a new cluster for each run. The host makes each such run only once for a whole search, in a process of
+	// its own.
 	Shared
-	// paired is like Shared, but saves starts: one cluster makes the first run of an order, and the repetitions of the
-	// reverse order. A run and its own repetitions thus still come from different starts of the service.
+	// paired is like Shared, but starts the service less often: one cluster makes the first run of an order, and the
+	// repetitions of the reverse order. A run and its own repetitions thus still come from different starts of the
+	// service.
 	paired
 	own // a new cluster in this process
 )
 
-// Serial is the source of the serial runs of the current requests, and compares runs with them.
+// Serial makes and caches the serial runs of the current requests, and compares other runs with them.
 type Serial struct {
 	equivalence.Check
 	c        *Check
@@ -48,7 +52,7 @@ type Serial struct {
 	repeated bool                       // some order has needed a repetition
 }
 
-// Serial returns a source that has made no run yet.
+// Serial returns a Serial that has made no run yet.
 func (c *Check) Serial(place Place) *Serial {
 	s := &Serial{c: c, place: place, runs: map[string]equivalence.Run{}, counts: map[string]int{}}
 	s.Check = equivalence.Check{Requests: c.names(), VerifyRequests: c.Baseline, Serial: s.next, Blame: s.blame}
@@ -199,7 +203,7 @@ func (c *Check) restore(p Plan) (equivalence.Run, error) {
 	return run, err
 }
 
-// complete sends the requests of a run that has begun, and reads what they leave.
+// complete sends the requests of a run that has begun, and then calls read to read the data that they leave behind.
 func (c *Check) complete(run *equivalence.Run, p Plan, read func(*equivalence.Run)) {
 	c.Aside(func() {
 		run.Busy = Timed(func() { c.sendPlanned(p, run.Responses) })

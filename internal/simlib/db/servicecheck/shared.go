@@ -11,12 +11,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// sharedKey identifies some serial runs that all runs of a search share. It tells the process that makes them what to
-// do.
+// sharedKey identifies some serial runs, which send the requests of a group one by one. A separate process makes them
+// once, and all runs of a search share the result. The key also tells that process what to do.
 type sharedKey struct {
 	Plans  []Plan
-	Unread []string      // see dbstate.Reader.Unread
-	Quiet  time.Duration // replaces the quiet period, unless it is 0
+	Unread []string      // the tables whose rows are only counted; see dbstate.Reader.Unread
+	Quiet  time.Duration // unless it is 0, how long the data must stay unchanged before it is read; see readAtRest
 }
 
 // sharedResult has the shared serial runs, and the names of the test's requests in the process that has made them.

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlitefile"
 )
 
-// Disk has the files of the service, by their absolute paths.
+// Disk gives access to the files of the service under test, by their absolute paths.
 type Disk struct {
 	Read  func(name string) ([]byte, error)
 	Write func(name string, data []byte) error // The file keeps its inode.
@@ -48,10 +48,10 @@ func (s *Server) committed(d Disk) (sqlitefile.Image, error) {
 	return files.Committed()
 }
 
-// Content is what is committed in the file.
+// Content is what is committed in the database file.
 type Content struct {
 	Tables      []Table
-	Sequences   map[string]int64 // see equivalence.State
+	Sequences   map[string]int64 // the last rowid of each table; see equivalence.State
 	Definitions []control.Definition
 	Indexes     []string // the virtual tables whose shadow tables are left out
 	Usage       Usage
@@ -94,8 +94,8 @@ func (s *Server) Read(d Disk, isWanted func(Table) bool) (Content, error) {
 	return c, nil
 }
 
-// tableOf converts a table for the comparison. It names no sequence for a key, because the service may choose the key
-// itself. A run with shifted rowids shows which values SQLite has generated.
+// tableOf converts a table for the comparison of runs. It does not mark key columns as generated (Column.Sequence),
+// because the service may choose the keys itself. A run with shifted rowids shows which values SQLite has generated.
 func tableOf(t sqlitefile.Table) Table {
 	table := Table{Name: t.Name, Count: int64(len(t.Rows))}
 	for _, c := range t.Columns {

@@ -20,7 +20,8 @@ var Database = &dbwire.Database{
 
 type protocol struct{ dbwire.Protocol }
 
-// Classify uses a generic name, because the request before the reply has only the statement's result, not its SQL.
+// Classify names a reply for reports. The name is generic, because the request before the reply has only the
+// statement's result, not its SQL. An announcement is the message that a hook sends before it runs a statement.
 func (protocol) Classify(_, reply []byte) (dbwire.ReplyClass, string) {
 	if len(reply) > 0 && reply[0] != doneReply && reply[0] != conflictReply {
 		return dbwire.Prompt, "an announcement"
@@ -34,7 +35,7 @@ func (protocol) NewDecoder(c dbwire.Connection, _ []byte) dbwire.Decoder {
 }
 
 // decoder follows one link: a connection from the service's SQLite hook to the host. A hook waits for each reply, so a
-// reply belongs to the latest message.
+// reply belongs to the latest message. The package comment lists the fields of each kind of message.
 type decoder struct {
 	dbwire.Connection
 	latest    message
@@ -56,6 +57,7 @@ func (d *decoder) Request(data []byte, at time.Duration) {
 	}
 }
 
+// statementOf decodes a queryMessage: m[1] is the SQL, m[2] has the parameters, and m[3] is a flag.
 func statementOf(m message, at time.Duration) *dbwire.Statement {
 	tokens := sqltext.SQLite().Tokens(bind(m[1], listOf(m[2])), nil)
 	s := &dbwire.Statement{At: at, Text: tokens.String(), Access: dbwire.AccessOf(tokens), Shared: m[3] == sharedFlag}
@@ -98,6 +100,8 @@ func bind(sql string, parameters []string) string {
 	return b.String() + sql
 }
 
+// valueOf returns the parameter for the placeholder place, found by its name or its number. If there is none, it
+// returns the placeholder.
 func valueOf(parameters []string, place string, number int) string {
 	for i, parameter := range parameters {
 		name, value, _ := strings.Cut(parameter, "=")
@@ -125,6 +129,7 @@ func (d *decoder) Reply(_ []byte, at time.Duration) {
 	}
 }
 
+// describe fills in the result of a statement.
 func (r result) describe(s *dbwire.Statement, at time.Duration) {
 	verb := strings.ToUpper(sqltext.Verb(s.Text))
 	s.Done, s.Transit = at, at-s.At-r.waited

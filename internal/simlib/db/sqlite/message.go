@@ -45,10 +45,11 @@ const (
 	lockFlag = "lock"
 )
 
-// The states of a link.
+// The states of a link: within a transaction block, and idle.
 const inBlock, isIdle = "T", "I"
 
-// The replies.
+// The replies. yesReply and noReply respond to a fileMessage, and proceedReply to a queryMessage. conflictReply
+// responds to the result of a statement for which result.isConflict is true, and doneReply to any other result.
 const (
 	yesReply, noReply, proceedReply = 'Y', 'N', '>'
 	doneReply, conflictReply        = '.', '!'
@@ -71,6 +72,7 @@ func cutMessage(stream *[]byte) (m message, ok bool) {
 	return m, true
 }
 
+// listOf splits a field in which the byte 0x1f follows each element.
 func listOf(field string) []string {
 	list := strings.Split(field, "\x1f")
 	return list[:len(list)-1]
@@ -78,10 +80,10 @@ func listOf(field string) []string {
 
 // result is a resultMessage.
 type result struct {
-	state, problem string
+	state, problem string // the state of the link, and the statement's error message or ""
 	count          int
 	rows           []string
-	waited         time.Duration
+	waited         time.Duration // how long the statement has waited for a lock; 0 if it has not
 }
 
 func (m message) result() result {

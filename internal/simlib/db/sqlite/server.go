@@ -9,19 +9,21 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// Server replies to the hooks that announce a service's SQLite statements, for one database file.
+// Server replies to the hooks in a service that announce each SQLite statement before it runs. It handles one database
+// file, the "compared file", whose content the search compares between runs.
 type Server struct {
 	path        string // absolute, on the disk of the service
 	links       map[uint64]*link
 	usage       Usage
-	isExclusive bool // locking_mode is EXCLUSIVE, so a connection may never read the file again.
-	saved       []sqlitefile.Image
+	isExclusive bool               // locking_mode is EXCLUSIVE, so a connection may never read the file again.
+	saved       []sqlitefile.Image // the copies of the database that Save has made
 }
 
+// link is a connection from a hook.
 type link struct {
-	stream []byte
-	isBusy bool // whether a statement, a transaction or a cursor is open
-	writes bool // whether the link's latest statement may write
+	stream []byte // received bytes that are not yet a whole message
+	isBusy bool   // whether a statement, a transaction or a cursor is open
+	writes bool   // whether the link's latest statement may write
 }
 
 // Usage is what the hooks have announced so far.
@@ -34,7 +36,7 @@ type Usage struct {
 // unknownFile is the path of a database whose driver reports no path. Such a database counts as the compared file.
 const unknownFile = "?"
 
-// NewServer takes the path of the compared file.
+// NewServer returns the server for the path of the compared file.
 func NewServer(file string) *Server {
 	return &Server{path: path.Join("/", file), links: map[uint64]*link{}}
 }
@@ -87,8 +89,8 @@ func (s *Server) reply(l *link, m message) byte {
 // Close forgets a link. The transaction of a process that has ended is over.
 func (s *Server) Close(conn uint64) { delete(s.links, conn) }
 
-// IsBusy reports whether the service has a statement, a transaction or a cursor, so that the file must not be replaced.
-// isLocked looks at the locks of the file, and is asked for a service that announces no statements.
+// IsBusy reports whether the service has an open statement, transaction or cursor, so that the file must not be
+// replaced. isLocked checks the locks of the file, and is called only if the service announces no statements.
 func (s *Server) IsBusy(isLocked func() bool) bool {
 	for _, l := range s.links {
 		if l.isBusy {

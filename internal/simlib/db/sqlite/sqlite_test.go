@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/internal/dialogue"
 )
 
+// encode returns a message of the hook that a service has around SQLite. The package comment in message.go describes
+// the protocol. The first field is the kind: F (file), Q (query), R (result) or C (cursor closed).
 func encode(fields ...string) string {
 	return strings.Join(append(fields, "", "", "", "", "")[:len(message{})], "\x00") + "\x00"
 }
@@ -21,6 +23,7 @@ func statement(sql, parameters string, result ...string) []string {
 	return []string{encode("Q", sql, parameters), ">", encode(append([]string{"R"}, result...)...), "."}
 }
 
+// turns is a dialogue in which messages of the hook alternate with the server's replies of one byte.
 var turns = slices.Concat(
 	[]string{encode("F", "/app.db"), "Y"},
 	statement("SELECT a FROM `t` WHERE b = ? AND c = :c", "=1\x1fc='x'\x1f", "C", "", "4", "1\x1f2\x1f3\x1f"),
@@ -68,7 +71,8 @@ func TestTheServerKnowsWhenTheFileIsInUse(t *testing.T) {
 	assert.Equal(t, Usage{Opened: true, Others: []string{"/other.db", ""}, Writes: 4}, s.usage)
 }
 
-// Each case has statements with the state after them. Its last statement fails without a wait.
+// Each case is a list of statements, separated by "|". The letter before a statement is the state after it: I for idle,
+// T in a transaction, C with an open cursor. The last statement fails at once with "database is locked".
 func TestAMissingBusyTimeoutIsNamedOnlyIfATimeoutWouldHaveHelped(t *testing.T) {
 	for script, want := range map[string]dbwire.AnomalyKind{
 		"I UPDATE t SET a = 1":                                            dbwire.NoBusyTimeout,

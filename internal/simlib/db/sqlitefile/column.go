@@ -61,7 +61,7 @@ func parseColumn(sql string, part words, isStrict bool) Column {
 
 var numberLiteral = regexp.MustCompile(`^(?i)[-+]?\s*(0x[\da-f]+|(\d+\.?\d*|\.\d+)(e[-+]?\d+)?)`)
 
-// defaultOf returns the value of the constant with which some words begin.
+// defaultOf returns the value of a DEFAULT clause. constant has the tokens of sql that follow the keyword.
 func (a affinity) defaultOf(sql string, constant words) Value {
 	first := constant.at(0)
 	number := strings.Join(strings.Fields(numberLiteral.FindString(sql[first.end-len(first.text):])), "")

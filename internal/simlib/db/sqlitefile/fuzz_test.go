@@ -41,7 +41,8 @@ func TestAnUnreadableFileGivesAnErrorThatSaysWhy(t *testing.T) {
 	require.ErrorIs(t, err, errDamaged)
 }
 
-// The input overwrites a database and its log from an offset on, which keeps their lengths valid.
+// The input overwrites the start of a database, its write-ahead log and its journal, laid end to end. The bytes after
+// the input stay as they were, so the files keep valid lengths.
 func FuzzDamagedFilesGiveAnErrorOrRows(f *testing.F) {
 	m := smallImage()
 	m.setField(pagesField, uint32(len(m)/smallPage))

@@ -53,6 +53,7 @@ func (m Image) pageSize() int {
 	return maxSize
 }
 
+// usable returns the size of a page without the bytes that are reserved at its end.
 func (m Image) usable() int { return m.pageSize() - int(m[reservedField]) }
 
 func (m Image) check() error {
@@ -164,8 +165,9 @@ func (m Image) withLog(log []byte) Image {
 	return m
 }
 
-// Replaced returns the files with another content. Connections may stay open, unless they are in a transaction or have
-// the locking mode EXCLUSIVE. Each drops its cache, as after a transaction of another process.
+// Replaced returns the files with the database's content replaced. Connections may stay open, unless they are in a
+// transaction or have the locking mode EXCLUSIVE. Each connection drops its cache, as after a transaction of another
+// process.
 func (f Files) Replaced(content Image) (Files, error) {
 	current, err := f.Committed()
 	switch {
@@ -186,7 +188,7 @@ func (f Files) Replaced(content Image) (Files, error) {
 		m.setField(cookieField, m.field(cookieField)+1)
 	}
 	replaced := Files{Main: m}
-	if len(f.LogIndex) > 0 { // A connection rebuilds an index of zeros from the log.
+	if len(f.LogIndex) > 0 { // A connection that finds the index zeroed rebuilds it from the log.
 		replaced.Log, replaced.LogIndex = m.logOfFirstPage(), make([]byte, len(f.LogIndex))
 	}
 	return replaced, errors.Join(errBefore, errAfter)

@@ -79,6 +79,8 @@ func lower(text string) string {
 	}, text)
 }
 
+// adjoins reports whether the token next, which ends at the offset end, follows w at once and begins with w's last
+// character. That is how a doubled quote within a name looks.
 func (w word) adjoins(next string, end int) bool {
 	return w.end == end-len(next) && strings.HasSuffix(w.text, next[:1])
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// shell is a connection of the program sqlite3.
+// shell is a running sqlite3 program, which has one connection to the database at path.
 type shell struct {
 	t      *testing.T
 	path   string
@@ -46,6 +46,7 @@ func (s shell) run(sql string) (lines []string) {
 	_, err := fmt.Fprintf(s.input, "%s;\nSELECT 'the end';\n", sql)
 	require.NoError(s.t, err)
 	for s.output.Scan() && s.output.Text() != "the end" {
+		// "rror" matches both "Error" and "error".
 		require.NotContains(s.t, s.output.Text(), "rror", "%.300s", sql)
 		lines = append(lines, s.output.Text())
 	}
@@ -60,12 +61,14 @@ func (s shell) files() Files {
 	return Files{read(""), read(JournalSuffix), read(LogSuffix), read(LogIndexSuffix)}
 }
 
+// committed returns the committed content of the database, as this package reads it from the files.
 func (s shell) committed() Image {
 	image, err := s.files().Committed()
 	require.NoError(s.t, err)
 	return image
 }
 
+// replace overwrites the files of the open database, so that it has the given content.
 func (s shell) replace(content Image) {
 	f, err := s.files().Replaced(content)
 	require.NoError(s.t, err)
@@ -112,7 +115,7 @@ func rowsOf(t *testing.T, image Image) (all []string) {
 	return all
 }
 
-// Each table has the columns a and b. The tables that are listed before "plain" have an INTEGER PRIMARY KEY.
+// definitions has the name and the SQL definition of each table. Each table has the columns a and b.
 var definitions = [][2]string{
 	{"counted", "(id INTEGER PRIMARY KEY AUTOINCREMENT, a, b)"},
 	{"keyed", "(a, id integer NOT NULL primary key asc on conflict replace /* (, */, b REAL)"},
@@ -124,6 +127,7 @@ var definitions = [][2]string{
 		"PRIMARY KEY (a, k) ON CONFLICT IGNORE) WITHOUT ROWID"},
 }
 
+// keyedTables is how many of the first definitions have an INTEGER PRIMARY KEY that is the row ID.
 const keyedTables = 3
 
 func quoted(name string) string { return "[" + name + "]" }
@@ -183,7 +187,8 @@ func forEachDatabase(t *testing.T, test func(*testing.T, generator, shell)) {
 	}
 }
 
-// The cache is so small that an open transaction writes pages to the file, or to the log.
+// The generated schema sets a page cache so small that an open transaction writes uncommitted pages to the database
+// file, or to its write-ahead log.
 func TestCommittedRowsAgreeWithSQLite(t *testing.T) {
 	forEachDatabase(t, func(t *testing.T, g generator, s shell) {
 		committed := s.rows()
@@ -228,6 +233,7 @@ func TestShiftingChangesOnlyTheNextRowIDs(t *testing.T) {
 		require.NoError(t, err)
 		s.replace(shifted)
 		require.Equal(t, rows, s.rows())
+		// Each table's next ID has jumped ahead by another multiple of 1009.
 		require.Equal(t, []int{usual[0] + 1009, usual[1] + 2018, usual[2] + 3027}, nextIDs())
 		s.run(g.changes())
 		require.Equal(t, s.rows(), rowsOf(t, s.committed()))

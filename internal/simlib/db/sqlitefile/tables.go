@@ -49,7 +49,7 @@ func (m Image) Schema() (all []Object, _ error) {
 	return all, r.err
 }
 
-// Tables returns the tables that have rows of their own, except SQLite's own.
+// Tables returns the tables that store rows, except SQLite's internal tables.
 func (m Image) Tables() (all []Table, _ error) {
 	schema, err := m.Schema()
 	r, sequences := treeReader{Image: m, err: err}, map[string]int64{}

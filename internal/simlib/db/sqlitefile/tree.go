@@ -8,11 +8,11 @@ import (
 	"unicode/utf16"
 )
 
-// The bits in the type of a page of a B-tree, and the types of the pages of a table with rowids.
+// The format of a page of a B-tree.
 const (
-	hasRowIDs, isLeaf     = 1, 8
-	innerPage, leafPage   = 5, 13
-	leafHeader, innerHead = 8, 12
+	hasRowIDs, isLeaf     = 1, 8  // bits in the type of a page
+	innerPage, leafPage   = 5, 13 // the types of the pages of a table with rowids
+	leafHeader, innerHead = 8, 12 // the sizes of the page headers, in bytes
 )
 
 // treeReader reads B-trees. After an error, it reads zeros.
@@ -122,12 +122,12 @@ func (r *treeReader) varint(data []byte) (value int64, rest []byte) {
 	return 0, nil
 }
 
-// Value is the content of a cell.
+// Value is the content of one column in one row.
 type Value struct {
 	Type    Type
 	Integer int64
 	Real    float64
-	Bytes   string // of a Text in UTF-8, or of a Blob
+	Bytes   string // the content of a Text, in UTF-8, or of a Blob
 }
 
 // Type is a storage class.

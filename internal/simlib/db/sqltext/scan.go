@@ -15,8 +15,8 @@ import (
 
 // Dialect has the lexical rules in which databases differ.
 type Dialect struct {
-	StringQuotes   string
-	NameQuote      byte
+	StringQuotes   string         // the characters that enclose a string
+	NameQuote      byte           // the character that encloses an identifier
 	Prefix         *regexp.Regexp // the words that may begin a string, in which backslashes then escape
 	Backslashes    bool           // Backslashes escape in all strings.
 	Dollars        bool           // $1 is a parameter instead of ?, and $tag$ encloses a string.
@@ -25,7 +25,8 @@ type Dialect struct {
 	NestedComments bool
 	HashComments   bool // # begins a comment, and -- does so only before white space.
 	Hints          bool // The server reads /*! */, /*M! */ and /*+ */.
-	// AllForms says that `a` and [a] are names, too, and that ?1, :a, @a and $a are parameters.
+	// AllForms enables the further forms that SQLite accepts: `a` and [a] are names, too, and ?1, :a, @a and $a are
+	// parameters.
 	AllForms bool
 }
 
@@ -41,7 +42,7 @@ type Kind int
 const (
 	Other Kind = iota // a word or a symbol
 	Space             // white space or a comment
-	Hint
+	Hint              // a comment that the server reads; see Dialect.Hints
 	Parameter
 	Scalar // a number, TRUE or FALSE
 	String
@@ -140,7 +141,8 @@ func (d *Dialect) SpaceSize(sql string) int {
 	return len(sql) - len(strings.TrimLeft(sql, " \t\r\n\f"))
 }
 
-// commentSize returns 0 for a comment without an end, which the server reports.
+// commentSize returns the length of the /* */ comment with which SQL begins. It returns 0 for a comment without an end,
+// and leaves that error to the server.
 func (d *Dialect) commentSize(sql string) int {
 	for at, depth := 2, 1; at+1 < len(sql); at++ {
 		switch pair := sql[at : at+2]; {

@@ -13,7 +13,7 @@ import (
 // Token is a part of a statement.
 type Token struct {
 	Text     string
-	Constant bool
+	Constant bool // a literal, or the value of a parameter
 	spaced   bool // after white space or a comment
 }
 
@@ -31,7 +31,8 @@ type Tokens []Token
 // Ellipsis is the last token of a statement that is cut off.
 const Ellipsis = "…"
 
-// Tokens splits the first 8 KiB of a statement, and puts the parameters in their places.
+// Tokens splits the first 8 KiB of a statement into tokens, and replaces placeholders such as $1 and ? by the values in
+// parameters.
 func (d *Dialect) Tokens(sql string, parameters []string) (all Tokens) {
 	const maxBytes = 8 << 10
 	isCut := len(sql) > maxBytes
@@ -93,7 +94,8 @@ func Verb(sql string) string { return strings.ToLower(firstWord.FindString(sql))
 // files name faults by the hash of the shape, so the result must not change.
 func Shape(sql string) string { return valuePattern.ReplaceAllString(sql[:min(len(sql), 256)], "") }
 
-// Quote returns text as a string, and other bytes in the dialect's format for hexadecimal.
+// Quote returns a value as an SQL literal: a string if the value is text, and otherwise in the dialect's hexadecimal
+// format.
 func (d *Dialect) Quote(value []byte) string {
 	if !IsText(value) {
 		return fmt.Sprintf(d.BytesFormat, value)

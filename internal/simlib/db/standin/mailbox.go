@@ -8,14 +8,15 @@ import (
 	"strings"
 )
 
-// MailboxFile is where the built-in stand-in keeps the mails that have arrived by TLS. Each line is an encoded Mail.
+// MailboxFile is where the built-in stand-in, a fake of the external services that the service under test calls, keeps
+// the mails that have arrived by TLS. Each line is an encoded Mail.
 const MailboxFile = "/mailbox"
 
-// Mail has the parts of a mail that are compared. The body is left out: in encoded text, random tokens and times cannot
-// be told from the rest.
+// Mail has the parts of a mail that are compared between runs. The body is left out: in encoded text, random tokens and
+// times cannot be told from the rest.
 type Mail struct {
 	Recipients, Subject string
-	Refused             bool // The handshake has failed, so the client could send nothing.
+	Refused             bool // The TLS handshake has failed, so the client could send nothing.
 }
 
 // NewMail returns the mail for the arguments of the RCPT commands, and the text after DATA.
@@ -35,6 +36,8 @@ func (m Mail) Encode() []byte {
 
 func (m Mail) call() call { return call{method: "MAIL", target: m.Recipients, content: m.Subject} }
 
+// readMailbox returns the mails of a MailboxFile as calls to the stand-in. complete is false if a mail was refused or
+// cannot be decoded.
 func readMailbox(file []byte) (calls []call, complete bool) {
 	complete = true
 	for line := range bytes.Lines(file) {
@@ -54,7 +57,8 @@ func isTLS(data []byte) bool {
 	return len(data) > 1 && firstType <= data[0] && data[0] <= lastType && data[1] == majorVersion
 }
 
-// withoutTLS returns the plain beginning of a stream. It keeps a STARTTLS command that no handshake follows.
+// withoutTLS returns the unencrypted beginning of an SMTP stream. It keeps a STARTTLS command that no handshake
+// follows.
 func withoutTLS(stream []byte) []byte {
 	if isTLS(stream) {
 		return nil

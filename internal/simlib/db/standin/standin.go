@@ -1,5 +1,6 @@
-// Package standin reads the calls that a service has sent to the stand-in for another service, so that they can be
-// compared like the rows of a table. It understands HTTP/1 and SMTP, and mails that the stand-in has decrypted.
+// Package standin reads the calls that the service under test has sent to a stand-in, which is a fake of an external
+// service. The calls can then be compared like the rows of a table. It understands HTTP/1 and SMTP, and mails that the
+// stand-in has decrypted.
 //
 // Only calls with an effect count, so a GET is left out. Equal PUT or DELETE calls count once, and so do equal calls
 // with the same idempotency key.
@@ -21,9 +22,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// TableSuffix follows the host in the name of its table.
+// TableSuffix is appended to the host name of a stand-in to form the name of its table of calls.
 const TableSuffix = " (calls)"
 
+// call is an HTTP request or a mail. key is its idempotency key, if it has one.
 type call struct{ method, target, content, key string }
 
 var smtpCommand = regexp.MustCompile(`(?i)^(EHLO|HELO|MAIL|RSET|NOOP|QUIT)\b`)

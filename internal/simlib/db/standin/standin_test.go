@@ -6,14 +6,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Table lists the HTTP requests and mails that a stand-in for an external service has received. It leaves out reads,
+// ignored paths and idempotent repetitions.
 func TestOnlyCallsWithAnEffectCount(t *testing.T) {
 	const (
 		start, body = " HTTP/1.1\r\nHost: a\r\n", "Content-Length: 1\r\n\r\n5"
 		letter      = "EHLO a\r\nMAIL FROM:<a>\r\nRCPT TO:<b>\r\nDATA\r\nSubject: Hi\r\n\r\nDATA\r\n.\r\nQUIT\r\n"
 	)
 	for stream, want := range map[string]struct { // Each stream is sent twice.
-		rows     string
-		complete bool
+		rows     string // the expected rows of the table
+		complete bool   // false if some calls cannot be read, as with TLS or HTTP/2
 	}{
 		"GET /a" + start + "\r\nPOST /b" + start + body:     {"POST /b 5;POST /b 5;", true},
 		"POST /b" + start + "Idempotency-Key: k\r\n" + body: {"POST /b 5;", true},

@@ -24,7 +24,7 @@ type Account struct {
 	Failed     int     `json:"failed"`
 	Aside      []Aside `json:"set_aside,omitempty"` // sorted by reason
 	NotReached []Gap   `json:"not_reached,omitempty"`
-	// DoubtfulKey is the key of the first known failure among the runs that Doubts describes. It may be empty.
+	// DoubtfulKey is the key of the first failure among the runs that Doubts describes. It may be empty.
 	DoubtfulKey string `json:"-"`
 }
 

@@ -10,6 +10,8 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
+// An account passes only if a run has passed, none has failed, the end of every started run was counted, and no run was
+// set aside for a reason that may hide a failure.
 func TestOnlyABalancedAccountWithoutDoubtsPasses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var sum Account
@@ -54,6 +56,7 @@ func TestEqualLinesAreMerged(t *testing.T) {
 	}, a.Plus(a).Lines())
 }
 
+// A gap is something that the search has not checked, and its remedy says how to check it.
 func TestGapsWithOneRemedyShareALine(t *testing.T) {
 	var a Account
 	for _, what := range "abcde" {

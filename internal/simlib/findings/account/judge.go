@@ -7,7 +7,7 @@ import "cmp"
 // Facts is what is known about a failure before its control runs. With the zero value, the failure counts.
 type Facts struct {
 	// What windtunnel has done to a single run.
-	Served         bool // A run server has made the run.
+	Served         bool // A run server has made the run, instead of a new process.
 	PreemptedStart bool // Goroutines are left, and the start of the process was preempted.
 	Leaks          bool // The test has passed, and goroutines are left whose timers may still be pending.
 	ShortWorkload  bool // A check of the test has failed after a workload that was cut short.
@@ -24,9 +24,9 @@ type Facts struct {
 	BesideOthers     bool // The processes of other tests have run at the same time.
 	ReusedCluster    bool // Earlier orders of requests have run in the same cluster.
 	LaterRound       bool // The loop of --flaky has repeated the test in one process.
-	BesideCopies     bool // That loop has run several processes of the test at the same time.
+	BesideCopies     bool // The loop of --flaky has run several processes of the test at the same time.
 	UnderLoad        bool // The plain run of a search has shared the machine with other runs.
-	OwnNetwork       bool // That run has had a network namespace, which has no interface but loopback.
+	OwnNetwork       bool // The plain run has had a network namespace, which has no interface but loopback.
 	// Persistent says that every run so far has failed. A control run may then pass only because it ran later, for
 	// example after a missing file has appeared. To rule that out, an unchanged run must fail again after the control
 	// run has passed.
@@ -34,13 +34,15 @@ type Facts struct {
 
 	Generated Generated
 
-	// Doubt says why no control run can decide the failure. It is empty, or a reason whose effect is Doubtful.
+	// Doubt says why no control run can decide the failure. It is empty, or a Reason whose Effect is Doubtful, which
+	// leads to the verdict "cannot tell".
 	Doubt     Reason
 	Postponed bool // --flaky looks for a failure with another message first.
 	Accepted  bool // The user has accepted the failure, and the command asks about another failure.
 }
 
-// Timeout says what a delay until a timer fires has to do with a failure. Package deadline has that policy.
+// Timeout says how a failure is related to a delay that lasted until a timer fired. Package deadline has the policy
+// that decides it.
 type Timeout uint8
 
 // The values of Timeout.

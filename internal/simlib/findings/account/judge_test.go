@@ -11,7 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A script has the facts of a failure, and then each control run that Judge must ask for, with its outcome.
+// TestRulings runs scripts that check whether a failure counts or is set aside. A script has the Facts of a failure as
+// JSON, and then a line for each control run that Judge must ask for, with its outcome.
 func TestRulings(t *testing.T) {
 	outcomes := map[string]Outcome{"fails": Stands, "passes": Gone, "has no result": Unclear}
 	timeouts := strings.NewReplacer("explains", fmt.Sprint(TimeoutExplains), "may explain",
@@ -38,6 +39,7 @@ func TestRulings(t *testing.T) {
 	})
 }
 
+// A failure is blamed on windtunnel or on a timeout only if a control run has passed, whatever its Facts are.
 func TestNoFactsExcuseAFailureWithoutAControlRun(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		facts := rapid.Make[Facts]().Draw(t, "facts")

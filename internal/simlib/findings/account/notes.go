@@ -1,7 +1,7 @@
 package account
 
-// The reasons for which the failure of a generated test is only a note. The value of each constant is its explanation,
-// and its effect is Doubtful.
+// The reasons for which the failure of a generated test is only a note. The value of each constant is its explanation.
+// The Effect of each is Doubtful: the run may be a real failure.
 const (
 	Unpromised Reason = "nothing says that the type is safe for concurrent use, and few of its methods lock"
 	DeniedUse  Reason = "the type synchronizes, but its comment denies concurrent use"

@@ -1,9 +1,10 @@
 package account
 
-// A Reason says why a run is neither a pass nor a failure. JSON has these values, so they must not change.
+// A Reason says why a run is neither a pass nor a failure. These values are stored in JSON, so they must not change.
 type Reason string
 
-// The reasons. The table below explains them.
+// The reasons. The function table below explains them. "The loop" is the repetition of a test with plain go test that
+// --flaky makes.
 const (
 	Skipped      Reason = "skipped"
 	Throttled    Reason = "throttled"
@@ -62,12 +63,13 @@ type Effect string
 const (
 	// Unchecked says that the run has shown nothing about the test. The other runs decide.
 	Unchecked Effect = "checked nothing"
-	// Caused says that the run has failed, and that a Control has shown that windtunnel was the cause.
+	// Caused says that the run has failed, and that a control run has shown that windtunnel was the cause.
 	Caused Effect = "caused by windtunnel"
-	// Tolerated says that the run has failed, and passes without a long delay. That proves nothing, because a real race
-	// that needs the delay would pass, too.
+	// Tolerated says that the run has failed, but passes without a long delay, so the failure is taken for an ordinary
+	// timeout. That is no proof: a real race that needs the delay would pass, too.
 	Tolerated Effect = "taken for a timeout"
-	// Separate says that the run has a failure that the command does not ask about, and that a search reports.
+	// Separate says that the run has a failure other than the failure that the command is looking for. A search reports
+	// it separately.
 	Separate Effect = "reported separately"
 	// Doubtful says that the run may be a failure of the test, however many other runs pass.
 	Doubtful Effect = "cannot tell"

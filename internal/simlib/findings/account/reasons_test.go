@@ -13,6 +13,8 @@ import (
 
 //go:generate go test . -run=TestThePageOfReasonsIsFresh -write
 
+// The manual's tables of the reasons for which a run is set aside must match the code. With -write, the test updates
+// them.
 func TestThePageOfReasonsIsFresh(t *testing.T) {
 	const page, marker = "../../../../docs/reference/exit-codes.md", "<!-- generated -->\n"
 	text, err := os.ReadFile(page)

@@ -21,7 +21,8 @@ func AnchorAt(module, file string, number int) settings.Anchor {
 	return a
 }
 
-// Span returns the first and the last line that an anchor stands for now. ok is false if the lines are not certain.
+// Span returns the first and the last line that an anchor stands for in the current source: its whole function with the
+// scope InFunctions, and otherwise its own line. ok is false if the lines are not certain.
 func Span(module string, a settings.Anchor, scope settings.Scope) (first, last settings.Line, ok bool) {
 	if a.Text == "" {
 		return a.Line, a.Line, true
@@ -69,6 +70,7 @@ func functionIn(module string, a settings.Anchor) []settings.Line {
 	return lines
 }
 
+// equalIn returns the lines that have the same text as the anchor's line.
 func equalIn(a settings.Anchor, lines []settings.Line) []settings.Line {
 	return slices.DeleteFunc(lines, func(l settings.Line) bool { return l.Text != a.Text })
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
+// An anchor identifies a source line so that it can be found after an edit. Here it is the second of two equal lines.
 func TestAnchorIsNotMistakenForAnEqualLine(t *testing.T) {
 	moduleWith := func(file, text string) string {
 		folder := t.TempDir()
@@ -20,7 +21,7 @@ func TestAnchorIsNotMistakenForAnEqualLine(t *testing.T) {
 	second := AnchorAt(moduleWith("a.go", twice), "a.go", 4)
 	for name, c := range map[string]struct {
 		module string
-		want   [settings.Scopes]string
+		want   [settings.Scopes]string // the span of the line, then of its function; "" if not found
 	}{
 		"moved":           {moduleWith("a.go", "\n"+twice), [...]string{"a.go:5 a.go:5", "a.go:3 a.go:6"}},
 		"in another file": {moduleWith("b.go", twice), [...]string{"b.go:4 b.go:4", "b.go:2 b.go:5"}},

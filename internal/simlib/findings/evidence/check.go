@@ -14,14 +14,16 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// This file finds the code that decides whether a check fails. Failure files keep its hashes, so any change of what is
-// hashed needs a new version of their key in package settings.
+// This file finds the code that decides whether a check (a statement that can fail a test) fails. Failure files store
+// hashes of that code, so any change of what is hashed needs a new version of the name under which package settings
+// stores them.
 
-// maxCheckHashes bounds what a failure file keeps.
+// maxCheckHashes bounds the number of hashes that a failure file stores.
 const maxCheckHashes = 32
 
 var (
-	// reporter matches a function whose arguments are only a message.
+	// reporter matches a function such as t.Fatal, which fails a test unconditionally: its arguments are only a
+	// message.
 	reporter  = regexp.MustCompile(`^\w+\.(Errorf?|Fatalf?|Fail|FailNow)$`)
 	assertion = regexp.MustCompile(`(^|\.)([rR]equire|[aA]ssert|Expect)`)
 )
@@ -69,9 +71,9 @@ type check struct {
 	statement
 }
 
-// withHelpers returns a check of a test file, and the checks in the functions that it calls directly or through other
-// checks. Non-test files also contain the code under test, so a function there is a helper only if hasTest is true for
-// it.
+// withHelpers returns first, which is a check in a test file, and the checks in the helper functions that first calls
+// directly or through other checks. others are further files in which helpers are looked up. These files also contain
+// the code under test, so a function there is a helper only if hasTest is true for it.
 func withHelpers(first check, others []testSyntax) []check {
 	checks, visited := []check{first}, map[string]bool{}
 	for i := 0; i < len(checks); i++ {

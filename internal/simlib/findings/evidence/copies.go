@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// CopiesOf returns the data that distinguishes a failure's first line from identical lines in the same function.
+// CopiesOf returns the data that distinguishes the source line at which a run has failed, lines[0], from identical
+// lines ("copies") in the same function: their number, and the code that precedes the failing line.
 func CopiesOf(module string, lines []settings.Line) settings.Copies {
 	if len(lines) == 0 || lines[0].Role != settings.Failing {
 		return settings.Copies{}
@@ -27,7 +28,8 @@ func IsOtherCopy(module string, found settings.Line, recorded settings.Copies) b
 	return len(before) < recorded.Count && !slices.Contains(before, recorded.After)
 }
 
-// codeBeforeCopies returns the preceding line of code for each copy of a line in its function, by the copy's number.
+// codeBeforeCopies returns the preceding line of code for each copy of a line in its function, by the copy's line
+// number.
 func codeBeforeCopies(module string, l settings.Line) map[int]string {
 	before, previous := map[int]string{}, ""
 	for _, other := range readLines(module, l.File) {

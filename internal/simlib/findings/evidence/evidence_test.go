@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// bank is the source of a test file in which a failure has occurred.
 const bank = `package bank
 
 func (a *account[T]) add() {

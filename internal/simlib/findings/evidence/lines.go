@@ -17,8 +17,9 @@ var (
 	testFunction = regexp.MustCompile(`\bTest\w*$`)
 )
 
-// Lines returns the lines that the key of a failure names, and the lines in more, which need only their positions set.
-// The line of an invariant is looked for in the folder of its package. Lines outside the module are left out.
+// Lines returns the source lines that the key of a failure names, and the lines in more, with their functions and texts
+// read from the module. The lines in more need only their positions set. For a violated invariant, Lines looks in
+// folder, the package's folder, for the line that has the invariant's name. Lines outside the module are left out.
 func Lines(f explore.FileFailure, module, folder string, more ...settings.Line) (lines []settings.Line) {
 	if f.Invariant && !slices.ContainsFunc(more, func(l settings.Line) bool { return l.Role == settings.Failing }) {
 		more = append(naming(module, folder, f.Key), more...)
@@ -73,7 +74,7 @@ func naming(module, folder, invariant string) []settings.Line {
 	return lines
 }
 
-// Read returns a line with the function and text that its position has in the module in a folder.
+// Read returns l with the function and the text that are now at its position. module is the module's folder.
 func Read(module string, l settings.Line) (_ settings.Line, exists bool) {
 	all := readLines(module, l.File)
 	if l.Number < 1 || l.Number > len(all) {
@@ -83,8 +84,8 @@ func Read(module string, l settings.Line) (_ settings.Line, exists bool) {
 	return l, true
 }
 
-// Find returns where a line is now in the module in a folder. It may have moved within its function, or to another
-// file of its package, and its function may have been renamed.
+// Find returns where a recorded line is now. module is the module's folder. The line may have moved within its
+// function, or to another file of its package, and its function may have been renamed.
 func Find(module string, l settings.Line) (now settings.Line, ok bool) {
 	if there, exists := Read(module, l); l.Text == "" || exists && there == l {
 		return l, exists
@@ -114,6 +115,7 @@ func among(l settings.Line, all []settings.Line) (now settings.Line, ok bool) {
 	return now, true
 }
 
+// distance returns how many lines apart two lines are. A line in another file counts as very far away.
 func distance(l, other settings.Line) int {
 	const otherFile = 1 << 20
 	distance := max(l.Number-other.Number, other.Number-l.Number)

@@ -26,9 +26,9 @@ func Places(module string, positions []string) (places []settings.Place) {
 	return places
 }
 
-// Moves returns the present position for each stored position of a failure. It follows a line whose comment or
-// variables have changed, and a line that was rewritten otherwise keeps its position. A line is left out if it cannot
-// be told from equal lines of its function.
+// Moves maps each position that a failure file has stored to the present position of that line. It finds a line even if
+// its comment or variables have changed. A line that was rewritten in any other way keeps its stored position. A line
+// is left out if it cannot be told from equal lines of its function.
 func Moves(module string, file explore.File) map[string]string {
 	stored, moves := settings.Read(file.Config), map[string]string{}
 	for _, l := range stored.Lines { // Files of early releases have only Lines, and no Places.

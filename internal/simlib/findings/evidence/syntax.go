@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// testSyntax has parsed files of one folder.
+// testSyntax has the parsed test files of one folder, or its other Go files.
 type testSyntax struct {
 	positions  *token.FileSet
 	sources    map[string][]byte // by the path within the module
@@ -32,8 +32,8 @@ func (s statement) node() ast.Node { return s[len(s)-1] }
 
 func parseTests(module, folder string) testSyntax { return parseFiles(module, folder, true) }
 
-// parseHelpers returns the other files in the tests' folder and in each package of the module that these import,
-// directly or not.
+// parseHelpers parses the Go files other than tests in the tests' folder, and in each package of the module that the
+// tests or these files import, directly or not.
 func parseHelpers(module, folder string, tests testSyntax) (all []testSyntax) {
 	definition, _ := os.ReadFile(filepath.Join(module, "go.mod")) // If go.mod is missing, no import is followed.
 	prefix := ""

@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// TestFilesIn identifies the test files in a folder of a module, apart from their white space. It returns the zero
-// value if there are none.
+// TestFilesIn returns a hash of the test files in a folder of a module, which ignores their white space, and the
+// folder's path within the module. It returns the zero value if there are no test files.
 func TestFilesIn(module, folder string) settings.TestFiles {
 	relative, err := filepath.Rel(module, folder)
 	if module == "" || err != nil || !filepath.IsLocal(relative) {

@@ -28,7 +28,7 @@ func SnapshotOf(module, folder string) Snapshot {
 	return s
 }
 
-// codeOf returns a line without its comments.
+// codeOf returns a line in a normalized form, without its comments.
 func codeOf(line string) string {
 	shape, names := shapeOf(line)
 	return strings.TrimSpace(shape + " " + strings.Join(names, " "))
@@ -38,9 +38,9 @@ func codeOf(line string) string {
 var timing = regexp.MustCompile(`(?i)^for|time|sleep|deadline|tick|delay|interval|duration|second|backoff|retr`)
 
 // HasSameWait reports whether the wait at line l is unchanged since an earlier snapshot. l is a line of the current
-// code that waits, or calls something that waits. Its function must have had the same line after the same code, apart
-// from lines that were added or removed. The lines of that function that concern time must be the same, and the
-// package-level declarations that concern time must still exist.
+// code that waits, or calls something that waits. Its function must have had the same line, and no other line may have
+// moved across it. The lines of that function that concern time must be the same, and the package-level declarations
+// that concern time must still exist.
 func (now Snapshot) HasSameWait(before Snapshot, l settings.Line) bool {
 	folder, code := path.Dir(l.File), codeOf(l.Text)
 	old, present := before[[2]string{folder, l.Function}], now[[2]string{folder, l.Function}]

@@ -15,8 +15,9 @@ const (
 	RacesStrict RaceMode = iota
 	// RacesLenient leaves pools alone, and orders the tasks of a harness from the start.
 	RacesLenient
-	// RacesAsReleased is the only mode of release ce261851, for the replay of its files. It empties pools, orders the
-	// tasks of a harness from the start, and lets the locks inside the types of core order all their users.
+	// RacesAsReleased is the only mode that windtunnel had at commit ce261851. It serves to replay the failure files of
+	// that release. It empties pools, orders the tasks of a harness from the start, and lets the locks inside the types
+	// of package core add happens-before edges between all their users.
 	RacesAsReleased
 )
 

@@ -6,26 +6,28 @@ import (
 	"strings"
 )
 
-// Features is a set of changes to the simulated machine, each of which gives the choices of a run another meaning. A
-// new run has UsualFeatures, and a replay has the features that its file lists.
+// Features is a set of optional behaviors of the simulator. Each changes which run a list of choices produces, so a
+// replay must have the same features as the recorded run. A new run has UsualFeatures, and a replay has the features
+// that its failure file lists.
 type Features uint32
 
 // The features, in the order of featureNames.
 const (
-	EndsAfterFailure Features = 1 << iota // see overlay.Run.EndsAfterFailure
-	Monotonic                             // see overlay.Run.Monotonic
-	ClockPoints                           // see overlay.Run.ClockPoints
-	Collections                           // some runs have overlay.Run.Collects
-	LateSelection                         // see runserver.Options.Test
-	RecoveryChecks                        // see control.SingleCheckVariable
-	FilesOfC                              // see overlay.Run.FilesOfC
-	EarlyEnd                              // see control.LateEndVariable
-	BlockingGC                            // see overlay.Run.BlockingGC
-	FilePoints                            // see overlay.Run.FilePoints
-	BlockingSleeps                        // see overlay.Run.BlockingSleeps
+	EndsAfterFailure Features = 1 << iota // a test is ended if it continues long after a failed check
+	Monotonic                             // time.Now has a monotonic reading
+	ClockPoints                           // reading the clock is a point
+	Collections                           // in some runs, the first delays start a garbage collection
+	LateSelection                         // a run server learns which test to run only after its start
+	RecoveryChecks                        // workloads check their servers more than once, not only at the end
+	FilesOfC                              // the C code of a node uses the node's simulated disk
+	EarlyEnd                              // the clients of a workload stop at the first wrong response
+	BlockingGC                            // other goroutines run during runtime.GC
+	FilePoints                            // file operations are points
+	BlockingSleeps                        // virtual time passes during system calls that sleep
 	AllFeatures      Features = 1<<iota - 1
 
-	// BusyFeatures make runs slower and dilute their delays, so only the search for a flaky test adds them.
+	// BusyFeatures make runs slower, and add places for delays so that each place gets fewer. So only the search for a
+	// flaky test adds them.
 	BusyFeatures  = ClockPoints | Collections
 	UsualFeatures = AllFeatures &^ BusyFeatures
 )

@@ -12,10 +12,10 @@ type Role string
 // The roles.
 const (
 	Failing Role = "failing" // The line has noticed the failure, or has crashed.
-	Racing  Role = "racing"  // A goroutine is delayed at the line, or it has sent one of the statements that conflict.
+	Racing  Role = "racing"  // A goroutine is delayed at the line, or the line has sent a conflicting SQL statement.
 )
 
-// MaxLines is the number of lines of one role that a file keeps.
+// MaxLines is the number of lines of one role that a failure file keeps.
 const MaxLines = 6
 
 // Line is a line of a module's source. Its function and text identify it after an edit; they are empty if only its

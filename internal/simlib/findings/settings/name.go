@@ -16,7 +16,8 @@ const maxName = 120
 // the whole name to keep it unique.
 func FileName(scenario, traceHash string) string {
 	last := scenario[strings.LastIndexByte(scenario, '/')+1:]
-	// last selects a subtest. Add its parent's name: another test may have a subtest with the same name and trace.
+	// If last is a pattern like "^name$", it selects a subtest. Add the parent's name, because another test may have a
+	// subtest with the same name and trace.
 	if strings.HasPrefix(last, "^") {
 		suite := strings.TrimSuffix(scenario, "/"+last)
 		last = suite[strings.LastIndexByte(suite, '/')+1:] + "." + strings.Trim(last, "^$")

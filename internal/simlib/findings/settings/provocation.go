@@ -16,7 +16,8 @@ const (
 	Scopes            // the number of scopes
 )
 
-// A Provocation says which delays provoke a failure in new runs, and how often they have done so.
+// A Provocation says which delays provoke a failure in new runs, and how often they have done so. It is stored in the
+// failure file, as keys and values.
 type Provocation struct {
 	Aims  []Aim // none if the failure needs no delay
 	Rates [Scopes]Rate
@@ -25,12 +26,13 @@ type Provocation struct {
 // An Aim is one of the delays that a failure needs, described by its stack.
 type Aim struct {
 	Kind   uint8       // an overlay.Kind
-	Rank   bool        // Kind is the rank of a goroutine that is started at Stack
-	Points [Scopes]int // how many points of the failing run had such a stack
+	Rank   bool        // Kind is instead the scheduling rank of a goroutine that is started at Stack
+	Points [Scopes]int // for each scope, how many points of the failing run matched Stack
 	Stack  []Anchor    // the line of the delay, and perhaps one of its callers
 }
 
-// An Anchor is a line with its position among the equal lines of its function. Only lines of the module have a text.
+// An Anchor is a source line with its position among the lines of its function that have the same text. The text is
+// known only for lines of the user's module.
 type Anchor struct {
 	Line
 	Nth, Of int // The function has Of lines with this text, and Nth of them precede this line.

@@ -1,9 +1,10 @@
 // Package settings reads and writes the "config" of a failure file: what runs the failure, and what a fix is judged by.
 // [Config] describes each key, and package explore the rest of the file.
 //
-// Released versions refuse a file with an unknown field, and package simtest reads all files of a folder. So whatever a
-// file gains is a key here, and the text of a released key never changes. The settings that a run has drawn are keys,
-// too. They have the names that the test has chosen, so a value of another form than expected counts as missing.
+// Released versions refuse a file with an unknown JSON field, and package simtest reads all files of a folder. So new
+// data is always added as a key of the config, and the text of a released key never changes. The settings that a run
+// has drawn at random are keys, too. The test chooses their names, which may collide with the keys here, so a value of
+// an unexpected form counts as missing.
 //
 //simvet:outside it runs in no World
 package settings
@@ -22,7 +23,7 @@ import (
 // Config has the keys that windtunnel writes. A field is zero if its key is missing.
 type Config struct {
 	MachineModel int       // the version of the simulated machine of a Go test; 0 for the first
-	Features     Features  // what that machine has gained since its last version
+	Features     Features  // the optional behaviors that the simulated machine has gained since that version
 	Inexact      bool      // runs with the same choices may differ
 	RealSockets  bool      // the kernel serves the sockets of the test
 	Begins       time.Time // the start of the clock, for a test that needs a later date than usual
@@ -30,8 +31,8 @@ type Config struct {
 	GuestModel   int      // the version of the simulation of Servers; 0 for the first
 	With         Document // the servers on localhost: a run.With
 	Races        Document // the journey and the group: a journey.Recorded
-	Incident     Document // what the scenario was made of: an incidents.Incident
-	Loop         Document // for a failure without a schedule, how plain go test hit it: a loop.Record
+	Incident     Document // the load-test incident from which the scenario was generated: an incidents.Incident
+	Loop         Document // for a failure without a schedule, how repeated plain go test hit it: a loop.Record
 	TypeTest     string   // the source of the test, if --types has generated it
 	Tags         string   // the value of --tags
 	Short        bool     // the test has run with --short
@@ -40,14 +41,14 @@ type Config struct {
 	Rate        Rate
 	RatedTest   string // the test on which Rate was measured, if the file's test was generated from it
 	Busy        bool   // Rate was measured with the delays of a busy machine.
-	Lines       []Line
+	Lines       []Line // the source lines of the failure, such as its failed check
 	TestFiles   TestFiles
 	Subtest     string // the full name of the subtest that has failed
 	Copies      Copies
-	CheckHashes []string // see evidence.CheckHashes
-	Provocation Provocation
-	Places      []Place  // the lines of the module that identify the failure
-	Also        []string // other tests of the package that have had the same failure
+	CheckHashes []string    // see evidence.CheckHashes
+	Provocation Provocation // the delays that provoke the failure in new runs
+	Places      []Place     // the lines of the module that identify the failure
+	Also        []string    // other tests of the package that have had the same failure
 	// WholeMessage says that the search has told failures apart by their whole messages, not only by the first lines.
 	WholeMessage bool
 	Samples      []string // messages of the failure that show which values vary: verdict.Samples
@@ -62,8 +63,8 @@ type Place struct {
 	// Copies is the number of lines of the function with that text, and Index says which of them this is.
 	Copies int `json:"copies"`
 	Index  int `json:"index"`
-	// Similar and SimilarIndex are the same for the lines that differ only in comments and names of variables.
-	// Similar is 0 in files of earlier versions.
+	// Similar and SimilarIndex are like Copies and Index, for the lines that differ from Text only in comments and
+	// names of variables. Similar is 0 in files of earlier versions.
 	Similar      int `json:"similar,omitempty"`
 	SimilarIndex int `json:"similar_index,omitempty"`
 }
@@ -100,7 +101,7 @@ const (
 	subtestKey   = "failing subtest"
 	copiesKey    = "copies of the check"
 	hashesKey    = "check v2 hashes"
-	oldHashesKey = "check v1 hashes" // lacks the helpers outside of test files
+	oldHashesKey = "check v1 hashes" // hashes from earlier versions, which do not cover helpers outside of test files
 	placesKey    = "places v1"
 	alsoKey      = "also in"
 	wholeKey     = "whole message"
@@ -142,7 +143,7 @@ func Read(config map[string]string) Config {
 	c.MachineModel, _ = strconv.Atoi(config[machineKey])
 	c.Begins, _ = time.Parse(time.RFC3339, config[beginsKey])
 	c.GuestModel, _ = strconv.Atoi(config[guestKey])
-	c.Features, _ = ReadFeatures(config) // A file with an unknown feature does not open.
+	c.Features, _ = ReadFeatures(config) // A file with an unknown feature is refused when it is opened.
 	for _, key := range slices.Sorted(maps.Keys(config)) {
 		if node, isServer := strings.CutPrefix(key, serverKey); isServer {
 			c.Servers = append(c.Servers, Server{node, config[key]})

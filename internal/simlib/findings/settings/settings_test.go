@@ -63,6 +63,7 @@ func TestADamagedValueCountsAsMissing(t *testing.T) {
 	}
 }
 
+// A failure file lists the features of the simulator that its run had. The error for an unknown feature names it.
 func TestAFileListsItsFeaturesAndAnUnknownOneIsNamed(t *testing.T) {
 	require.Equal(t, AllFeatures, Features(1<<len(featureNames)-1))
 	defer func(names []string) { featureNames = names }(featureNames)

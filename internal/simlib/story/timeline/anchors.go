@@ -6,13 +6,16 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// anchors finds the events at which steps begin.
+// anchors finds the rows of a timeline at which the steps of a run begin, so that a moment of a history (a trace.Stamp)
+// can be drawn beside the events of its step.
 type anchors struct {
 	events []row
 	worlds []int // the first row of each World, including rows that are not drawn
 	first  int   // the first row that is drawn
 }
 
+// newAnchors returns the anchors for all rows of a run, of which the first omitted rows are not drawn. Event IDs start
+// again in each World.
 func newAnchors(all []row, omitted int) anchors {
 	a := anchors{events: all, worlds: []int{0}, first: omitted}
 	last := uint64(0)
@@ -46,7 +49,7 @@ func (a anchors) find(stamp trace.Stamp) int {
 	return from + min(at, len(events)-1)
 }
 
-// event returns the event at which a moment is drawn.
+// event returns the index, among the rows that are drawn, of the row at which a moment is shown.
 func (a anchors) event(stamp trace.Stamp) int { return max(0, a.find(stamp)-a.first) }
 
 // before reports whether a moment precedes everything that is drawn.

@@ -64,7 +64,7 @@ func writeChrome(w io.Writer, s *scene) error {
 	return json.NewEncoder(w).Encode(map[string]any{"traceEvents": all, "displayTimeUnit": "ns"})
 }
 
-// chrome returns an entry with the time and place of an event.
+// chrome returns an entry with the time of event i, and with its node as the process and its lane as the thread.
 func (s *scene) chrome(i int, phase string) chromeEvent {
 	return chromeEvent{
 		Phase: phase, At: microseconds(s.events[i].At),
@@ -84,6 +84,7 @@ func (s *scene) chromeFlows() (sent map[int]struct{}, arrived map[int]int) {
 	return sent, arrived
 }
 
+// chromeSpans returns the asynchronous slices for faults and for nodes that are down.
 func (s *scene) chromeSpans() []chromeEvent {
 	var all []chromeEvent
 	id := 0

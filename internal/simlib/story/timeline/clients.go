@@ -12,7 +12,8 @@ import (
 // lanes, one after the other.
 const maxOwnLanes = 12
 
-// assignLanes assigns lanes to clients.
+// assignLanes gives each client a lane, its row in the diagram of the history. drawn has the indexes in all of the
+// operations that the diagram shows.
 func (h *historyData) assignLanes(all []trace.Operation, drawn []int) {
 	last := map[int]int64{} // the last position of each client
 	for _, i := range drawn {
@@ -46,7 +47,7 @@ func (h *historyData) sortLanes() {
 	for n, lane := range h.Lane {
 		client[lane] = h.Client[n]
 	}
-	moved := make([]int, len(client))
+	moved := make([]int, len(client)) // the new index of each lane
 	for lane, c := range client {
 		for _, other := range client {
 			if other < c {

@@ -9,12 +9,13 @@ import (
 
 // clock is the state of a node's clocks after an event.
 type clock struct {
-	at, node  int
-	offset    time.Duration // of the wall clock, at that event
+	at, node  int           // the indexes of the event and of the node
+	offset    time.Duration // how far the wall clock is off at that event
 	wallPPM   int64         // how much the wall clock is too fast, in parts per million
-	steadyPPM int64
+	steadyPPM int64         // the same for the monotonic clock
 }
 
+// findClocks fills s.clocks from the events that set a node's clock offset or drift.
 func (s *scene) findClocks() {
 	latest := map[int]clock{}
 	for i, e := range s.events {

@@ -16,9 +16,10 @@ import (
 // maxEvents is the maximum number of events on a page: the last ones of the run.
 const maxEvents = 200_000
 
-// data is what the page draws, in columns: element n of each column belongs to event n. Texts are listed once.
-// Times and steps are differences to the previous event. A cause is the number of events back to it, or 0 if
-// there is none.
+// data is what the HTML timeline draws. At, Step, Lane, Kind, Text, Cause and Mark are columns: element n of each
+// belongs to event n. Lane, Kind and Text are indexes into Lanes, Kinds and Texts. Times and steps are differences to
+// the previous event. A cause is the number of events back to it, or 0 if there is none. A mark says why an event is
+// highlighted.
 type data struct {
 	Head     head       `json:"head"`
 	Nodes    []string   `json:"nodes"`
@@ -32,26 +33,28 @@ type data struct {
 	Text     []int      `json:"text"`
 	Cause    []int      `json:"cause"`
 	Mark     []int      `json:"mark"`
-	Messages [][3]int   `json:"messages"` // send, end or -1, 1 if lost
+	Messages [][3]int   `json:"messages"` // sending event, last event or -1, 1 if lost
 	Spans    []spanData `json:"spans"`
 	Clocks   [][5]int64 `json:"clocks"`  // event, node, offset in ns, ppm of wall and monotonic clock
-	Decides  [][2]int   `json:"decides"` // choice, event
+	Decides  [][2]int   `json:"decides"` // a choice, and the event that it affected
 
 	Choices   []choiceData  `json:"choices"`
 	Histories []historyData `json:"histories"`
 }
 
+// laneData is a lane of the picture, which has the events of one node or task.
 type laneData struct {
 	Name string `json:"name"`
 	Node int    `json:"node"`
 }
 
-// choiceData holds the choices at an event's place, in the notation of failure files.
+// choiceData holds the choices that are shown as event number At, in the notation of failure files.
 type choiceData struct {
 	At   int      `json:"at"`
 	Keys []string `json:"keys"` // "stall g1#0/push 12=4"
 }
 
+// spanData is a condition of some nodes, such as a fault, that lasts from one event to another.
 type spanData struct {
 	Kind  spanKind `json:"kind"`
 	Nodes []int    `json:"nodes"`
@@ -67,26 +70,26 @@ type head struct {
 	Key       string      `json:"key"`
 	Invariant bool        `json:"invariant"`
 	Message   string      `json:"message"`
-	Who       string      `json:"who"`
+	Who       string      `json:"who"` // the node or task that has failed
 	AtStep    uint64      `json:"step"`
 	At        int64       `json:"at"`                 // ns
 	Failed    int         `json:"failed"`             // event of the failure, or -1
 	Anchor    int         `json:"anchor"`             // event at which the failure shows; -1: no view of the race
 	Earliest  int         `json:"earliest,omitempty"` // event that begins the earliest operation involved
 	Stack     string      `json:"stack,omitempty"`
-	Matters   string      `json:"matters,omitempty"` // number of remaining choices of a reduced run
+	Matters   string      `json:"matters,omitempty"` // says how many choices shrinking has left
 	Source    string      `json:"source,omitempty"`  // the lines at which tasks were delayed or still wait
 	Origin    string      `json:"origin"`            // seed, strategy, choices
-	Drawn     [][2]string `json:"drawn"`
+	Drawn     [][2]string `json:"drawn"`             // the names and values of the drawn settings
 	Faults    []string    `json:"faults"`
 	Replay    string      `json:"replay"`
-	Build     string      `json:"build"` // Go, architecture, commit
-	Trace     string      `json:"trace"` // trace hash of the run
-	Omitted   int         `json:"omitted"`
+	Build     string      `json:"build"`   // Go, architecture, commit
+	Trace     string      `json:"trace"`   // trace hash of the run
+	Omitted   int         `json:"omitted"` // the number of early events beyond maxEvents
 }
 
-// newData returns the data of a story. For a reduced run, it highlights the choices that shrinking has left. For any
-// other run, it highlights the choices in its file.
+// newData returns the data of a story, which is the report of a failing run. For a shrunk run, it highlights the
+// choices that shrinking has left. For any other run, it highlights the choices in its failure file.
 func newData(runStory story.Story, file explore.File) data {
 	rows := newRows(runStory.Outcome.Trace, runStory.Outcome.Choices)
 	omitted := max(0, len(rows)-maxEvents)
@@ -157,6 +160,7 @@ func contradicting(all []historyData) (events []int) {
 	return events
 }
 
+// columns fills in the columns of the events.
 func (d *data) columns(s *scene, marks []mark) {
 	known := map[string]int{}
 	at, step := int64(0), int64(0)

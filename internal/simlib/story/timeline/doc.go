@@ -4,10 +4,11 @@
 //	Export     "chrome" for Perfetto and chrome://tracing, "shiviz" for ShiViz, "jsonl" for scripts,
 //	           "porcupine" for the page of that checker
 //
-// The page of a shrunk failure opens on the race: the choices that matter, the step in which the failure shows, and the
-// events next to them, with a lane for each task that takes part. One click shows the key events, or all events.
+// The page of a shrunk failure first shows only the race: the choices that matter, the step in which the failure shows,
+// and the events next to them, with a lane (a column) for each task that takes part. One click switches to a view of
+// the key events, or of all events.
 //
-// These views have a lane for each node and for each of its tasks. Time runs downwards, one row per event.
+// Those two views have a lane for each node and for each of its tasks. Time runs downwards, one row per event.
 // Messages are arrows from send to delivery; lost ones end in a cross. Crashes, pauses and faults are shaded
 // for their duration, and a lane whose clock is off shows by how much. Non-default choices are diamonds where
 // they took effect, with their description from the trace; those that matter, or that the failure file names,

@@ -26,10 +26,10 @@ func CheckFormat(name string) error {
 //	chrome     for ui.perfetto.dev and chrome://tracing: nodes are processes, tasks threads, messages flows
 //	shiviz     for bestchai.bitbucket.io/shiviz, as a file or as text: nodes are hosts
 //	jsonl      the events unchanged, one per line; trace.Read reads them
-//	porcupine  not the trace but a history, as porcupine's own page: the first judged one without an order,
-//	           otherwise the longest; ErrNoHistory if the run judged none
+//	porcupine  not the trace but a history, as porcupine's HTML page: the first history that is not linearizable,
+//	           otherwise the longest; ErrNoHistory if the run has checked no history
 //
-// Choices are not events: only chrome shows them. For its page, porcupine searches for orders again, for at
+// Choices are not events: only chrome shows them. For its page, porcupine checks linearizability again, for at
 // most ten seconds.
 func Export(w io.Writer, format string, run explore.Outcome) error {
 	if err := CheckFormat(format); err != nil {

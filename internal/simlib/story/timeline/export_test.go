@@ -56,7 +56,8 @@ func TestShiVizClocksMatchHappensBefore(t *testing.T) {
 	line := regexp.MustCompile(`^(\S*) ({.*})$`)
 	rapid.Check(t, func(t *rapid.T) {
 		events := traces().Draw(t, "events")
-		// ShiViz reads the first line of a file as its expression and the second as its delimiter.
+		// ShiViz, a viewer of vector clocks, reads the first line of a file as the regular expression for events, and
+		// the second line as its delimiter.
 		header, log, ok := strings.Cut(exported(t, "shiviz", events).String(), "\n\n")
 		require.True(t, ok)
 		require.Equal(t, `(?<event>.*)\n(?<host>\S*) (?<clock>{.*})`, header)
@@ -93,6 +94,7 @@ func TestShiVizClocksMatchHappensBefore(t *testing.T) {
 	})
 }
 
+// hostOf returns the node of a lane, which is written "node#boot/task".
 func hostOf(lane string) string {
 	node, _, _ := strings.Cut(lane, "/")
 	node, _, _ = strings.Cut(node, "#")
@@ -124,6 +126,7 @@ func happenedBefore(events []trace.Event) []*big.Int {
 	return before
 }
 
+// In Chrome's trace format, an event is a slice, and an arrow between two slices is a flow.
 func TestChromeArrowsJoinTheSlicesOfMessages(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		events := traces().Draw(t, "events")
@@ -168,7 +171,7 @@ func TestChromeArrowsJoinTheSlicesOfMessages(t *testing.T) {
 }
 
 func TestChromeExportHasSpansWithDurations(t *testing.T) {
-	described, _ := staleLevel()
+	described, _ := staleLevel() // a small failing run with faults
 	var file struct {
 		TraceEvents []chromeEvent `json:"traceEvents"`
 	}

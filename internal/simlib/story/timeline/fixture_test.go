@@ -23,6 +23,7 @@ func (r *recorded) add(ms int, lane string, kind trace.Kind, cause uint64, text 
 	return e.ID
 }
 
+// next gives e the next unused ID.
 func (r *recorded) next(e *trace.Event) {
 	e.ID = 1
 	for _, earlier := range r.events {
@@ -30,8 +31,8 @@ func (r *recorded) next(e *trace.Event) {
 	}
 }
 
-// staleLevel returns a small run that contains every kind of element: the level rises while the push task is
-// late.
+// staleLevel returns a small failing run that contains every kind of element of a timeline. The backpressure level of
+// the gate g1 rises to REJECT while its push task is delayed, and the task then pushes anyway.
 func staleLevel() (story.Story, explore.File) {
 	const partition = "one-way partition: w1 > others, +10ms to +40ms"
 	r := &recorded{}

@@ -13,11 +13,12 @@ import (
 
 // Limits of the histories on a page.
 const (
-	maxOperations = 50_000 // for all histories together; of a longer history, its last operations
+	maxOperations = 50_000 // for all histories together; a longer history keeps its last operations
 	maxHistories  = 100
 )
 
-// histories returns the data of the judged histories, the non-linearizable histories first.
+// histories returns the data for drawing the histories whose linearizability the run has checked, the non-linearizable
+// histories first. at maps the moments of a history to the rows of the timeline.
 func histories(o explore.Outcome, at anchors) []historyData {
 	var parts []part
 	for _, judged := range o.Judged {
@@ -41,7 +42,8 @@ func histories(o explore.Outcome, at anchors) []historyData {
 	return laidOut
 }
 
-// part is drawn as one history.
+// part is a group of a history's operations that is checked independently, such as the operations on one key. It is
+// drawn as a history of its own.
 type part struct {
 	explore.Judged
 	linear.Part
@@ -49,7 +51,7 @@ type part struct {
 	callers    map[int]string // the names of the clients that have a name
 	operations []int          // the operations that are drawn, as indices of Judged.Operations
 	denied     []int          // operations that took effect although their responses deny it
-	omitted    int
+	omitted    int            // the number of operations that are not drawn
 }
 
 func partsOf(judged explore.Judged) []part {

@@ -22,7 +22,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// querying runs query in a task of a World and judges the history; pause advances the time. The run always fails.
+// querying runs query in a task of a World and checks the history for linearizability; pause advances the time. The run
+// always fails, so that it has an HTML timeline page.
 func querying(m porcupine.Model, query func(h *check.History, pause func())) explore.Outcome {
 	return check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
 		w, h := r.World(sim.Config{}), r.NewHistory()
@@ -35,7 +36,9 @@ func querying(m porcupine.Model, query func(h *check.History, pause func())) exp
 	})
 }
 
-// drawn returns the data on the page of a run, with marks as absolute events.
+// drawn returns the data in the timeline page of a run; historyData in history.go describes its fields. A history's
+// Marks are the moments at which operations begin, take effect and end. The page stores them as differences, and drawn
+// converts them to event numbers.
 func drawn(t require.TestingT, o explore.Outcome) data {
 	var page bytes.Buffer
 	require.NoError(t, WritePage(&page, story.Story{Outcome: o, Strategy: "random"}, explore.File{}))
@@ -51,7 +54,7 @@ func drawn(t require.TestingT, o explore.Outcome) data {
 	return d
 }
 
-// ordered returns the operations in the order found, as text.
+// ordered returns the operations as text, in the order that the linearizability check has found.
 func (h historyData) ordered() []string {
 	var texts []string
 	for number := range len(h.Order) {
@@ -200,8 +203,8 @@ func TestOperationsOfASecondWorldAreDrawnInThatWorld(t *testing.T) {
 	assert.Equal(t, []string{"first", "second"}, nodes)
 }
 
-// For any history: marks are sorted, the point of an operation lies within its bar, and the points are in the
-// order of their numbers.
+// For any history: the marks are sorted, the linearization point of an operation lies within the bar that is drawn from
+// its call to its end, and the points follow the order that the check has found.
 func TestPointsLieWithinTheirBarsInTheOrderFound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := drawn(t, querying(model.Register(0), func(h *check.History, pause func()) {

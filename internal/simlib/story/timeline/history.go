@@ -13,40 +13,41 @@ import (
 type historyData struct {
 	Name    string         `json:"name"`
 	Verdict string         `json:"verdict"`
-	Reason  string         `json:"told"` // the reason for the verdict, or what is omitted
-	Lanes   []string       `json:"lanes"`
+	Reason  string         `json:"told"`              // the reason for the verdict, or which operations are not drawn
+	Lanes   []string       `json:"lanes"`             // the names of the rows in which operations are drawn
 	Callers map[int]string `json:"callers,omitempty"` // the names of the clients that have a name
-	Texts   []string       `json:"texts"`
-	// Marks are the moments in the lives of the operations, in order. Each is an event number, stored as the
-	// difference from the previous mark's event number.
+	Texts   []string       `json:"texts"`             // the distinct texts of inputs and responses
+	// Marks are the moments at which an operation is called, is seen to take effect, is linearized or ends, in order.
+	// Each is an event number, stored as the difference from the previous mark's event number.
 	Marks []int `json:"marks"`
 
 	Client []int `json:"client"`
-	Lane   []int `json:"lane"`
-	Input  []int `json:"asked"`
-	Answer []int `json:"answer"`
-	Ending []int `json:"ending"`
-	Call   []int `json:"call"`  // a mark
-	End    []int `json:"end"`   // a mark, or -1
-	Seen   []int `json:"seen"`  // the mark of its observed effect, or -1
-	Point  []int `json:"point"` // the mark of its place in the order, or -1
-	Order  []int `json:"order"` // its number in the order, from 1; 0: not in the order
+	Lane   []int `json:"lane"`   // an index of Lanes
+	Input  []int `json:"asked"`  // an index of Texts
+	Answer []int `json:"answer"` // an index of Texts
+	Ending []int `json:"ending"` // a trace.Ending
+	Call   []int `json:"call"`   // the index in Marks of its call
+	End    []int `json:"end"`    // the mark of its end, or -1
+	Seen   []int `json:"seen"`   // the mark of its observed effect, or -1
+	Point  []int `json:"point"`  // the mark of its linearization point, or -1
+	Order  []int `json:"order"`  // its number in the linearization order, from 1; 0: not in the order
 
-	Broken int   `json:"broken"` // the operation whose response is unexplained, or -1
+	Broken int   `json:"broken"` // the operation whose response no linearization explains, or -1
 	With   []int `json:"with"`   // the operations that contradict each other
 }
 
-// marked is a moment in the life of an operation of a part.
+// marked is a mark (see historyData.Marks) before it is assigned to an event.
 type marked struct {
-	position int64
+	position int64 // in the history; see trace.Stamp
 	kind     markKind
-	nth      int // for a point: its number in the order
+	nth      int // for a linearization point: its number in the order
 	of       int // the operation, by its index in the part
 }
 
 type markKind uint8
 
-// The order of marks at the same position: a point comes after the call and before the end at its position.
+// The kinds of marks, in their order at the same position: a linearization point (pointed) comes after the call and
+// before the end at its position.
 const (
 	called markKind = iota
 	seen
@@ -54,6 +55,7 @@ const (
 	ended
 )
 
+// layOut returns the columns of a part, which is what the page draws as one history.
 func (p *part) layOut(at anchors) historyData {
 	h := historyData{Name: p.name, Lanes: []string{}, Texts: []string{}, Broken: none, With: []int{}}
 	h.Verdict, h.Reason = p.verdict()

@@ -14,22 +14,22 @@ type mark uint8
 const (
 	notable         mark = 1 << iota // not folded
 	inCausalPast                     // the event is in the failure's causal past
-	relevantChoice                   // a choice that the failure file contains, or that matters
-	partOfRace                       // shown when the page opens
+	relevantChoice                   // a choice that shrinking has kept, or that the failure file contains
+	partOfRace                       // one of the few events that explain the failure; shown when the page opens
 	firstDifference                  // the first difference from the closest run that passes
 )
 
 // Limits for events that are notable for other reasons than their kind.
 const (
-	nearEnd    = 15  // events before the failure
-	nearCause  = 40  // events of its causal past
+	nearEnd    = 15  // the number of events before the failure that are notable
+	nearCause  = 40  // the number of events in the failure's causal past that are notable
 	rareTimes  = 4   // maximum frequency of a noted or logged text that counts as rare
 	fewChoices = 300 // with more choices than this, a single choice explains little
-	maxInSteps = 6   // events in a step of the causal past
+	maxInSteps = 6   // how many events after each of those steps are examined
 )
 
-// marks returns the marks of each event of a scene. kept are the choices that matter, or that the failure file
-// contains.
+// marks returns the marks of each event of a scene. kept has the choices that shrinking has left or, if the run was not
+// shrunk, the choices in the failure file.
 func (s *scene) marks(kept explore.Choices) []mark {
 	marks := make([]mark, len(s.events))
 	counts := s.textCounts()
@@ -64,7 +64,8 @@ func (s *scene) marks(kept explore.Choices) []mark {
 	return marks
 }
 
-// markCausalPast follows the causes of the failure, and marks what was done in the latest of their steps.
+// markCausalPast marks the chain of causes that leads to the failure. It also makes these events notable: the last
+// events before the failure, the nearest causes, what happened in their steps, and the choices that affected them.
 func (s *scene) markCausalPast(marks []mark) {
 	if s.failed == none {
 		return
@@ -100,15 +101,15 @@ func (s *scene) markCausalPast(marks []mark) {
 		}
 	}
 	for _, pair := range s.decides {
-		// Most picks and delays are non-default, so they are not notable.
+		// Most choices of the next task ("pick") and of delays are non-default, so they are not notable.
 		if near[pair[1]] && !s.events[pair[0]].isOf("pick", "delay") {
 			marks[pair[0]] |= notable
 		}
 	}
 }
 
-// isIdleStep reports whether a step did nothing, and nothing else happened until the next step of the
-// same task.
+// isIdleStep reports whether event i is a step that did nothing, and nothing else happened until child, the next step
+// of the same task.
 func (s *scene) isIdleStep(i, child int) bool {
 	if child == none || s.events[i].Kind != trace.Step || s.events[child].Kind != trace.Step {
 		return false
@@ -137,7 +138,7 @@ func (s *scene) textCounts() map[string]int {
 const minRace = 2
 
 // markRace marks the rows of a race, and returns the row at which the failure shows, or none if the page has no view of
-// the race. rows includes the rows that the page omits; marks does not.
+// the race. rows begins with the rows that the page omits; marks has no elements for those rows.
 func markRace(r race.Race, rows []row, marks []mark) (anchor int) {
 	omitted, event := len(rows)-len(marks), 0
 	anchor = none

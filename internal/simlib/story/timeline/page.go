@@ -22,8 +22,8 @@ var scripts = [...]string{
 	"historydraw.js", "overview.js", "panel.js", "operation.js", "head.js", "main.js",
 }
 
-// WritePage writes a failed run, with its whole trace, as a single page. file is the failure file. The error
-// says what is missing, or that writing to w failed.
+// WritePage writes a failed run, with its whole trace, as a single HTML page. file is the failure file. The error says
+// what is missing, or that writing to w failed.
 func WritePage(w io.Writer, runStory story.Story, file explore.File) error {
 	switch {
 	case runStory.Outcome.Failure == nil:

@@ -19,6 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
+// page returns the HTML timeline of staleLevel, a small made-up failing run.
 func page(t *testing.T) string {
 	t.Helper()
 	described, file := staleLevel()
@@ -74,6 +75,7 @@ func TestPageHoldsTheRunAsData(t *testing.T) {
 	assert.Equal(t, "g1/push", d.Lanes[d.Lane[d.Head.Failed]].Name, "the failure stands where it happened")
 }
 
+// A scene is the layout of a run. A span in it is a time in which a fault lasts, or a node is down or paused.
 func TestSceneHasSpansWithTheirAffectedNodes(t *testing.T) {
 	described, _ := staleLevel()
 	s := newScene(newRows(described.Outcome.Trace, nil), "g1/push")
@@ -153,6 +155,7 @@ func TestCausesStayWithinTheirWorld(t *testing.T) {
 	assert.Equal(t, []string{"a", "b"}, s.nodes, "a restart is no node of its own")
 }
 
+// Folding hides the events that are not marked as notable.
 func TestFoldingKeepsWhatLedToTheFailureAndWhatIsRare(t *testing.T) {
 	r := &recorded{}
 	boot := r.add(0, "a", trace.Node, 0, "boot")
@@ -212,11 +215,12 @@ func TestNoPageWithoutAFailureOrATrace(t *testing.T) {
 
 var errFull = errors.New("disk full")
 
+// full is a writer that fails like a full disk.
 type full struct{}
 
 func (full) Write([]byte) (int, error) { return 0, errFull }
 
-func TestScriptsReferOnlyToWhatThePageHas(t *testing.T) {
+func TestScriptsLookUpOnlyElementIDsThatExist(t *testing.T) {
 	text, err := assets.ReadFile("assets/page.html")
 	require.NoError(t, err)
 	query, question := regexp.MustCompile(`(?:getElementById|byID)\("(\w+)"\)`), 0

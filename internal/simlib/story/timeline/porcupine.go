@@ -17,10 +17,11 @@ import (
 // ErrNoHistory is the error when a history is exported from a run that judged none.
 var ErrNoHistory = errors.New("the run judged no history")
 
-// porcupineTimeout is the real time that porcupine may spend on finding the orders for its page.
+// porcupineTimeout is the real time that the linearizability checker porcupine may spend on finding the linearizations
+// for its page.
 const porcupineTimeout = 10 * time.Second
 
-// writePorcupine writes porcupine's page for the first history without an order, or else for the longest
+// writePorcupine writes porcupine's HTML page for the first history that is not linearizable, or else for the longest
 // history.
 func writePorcupine(w io.Writer, all []explore.Judged) error {
 	if len(all) == 0 {

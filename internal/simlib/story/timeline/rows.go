@@ -16,7 +16,7 @@ type row struct {
 	choices []trace.Choice
 }
 
-// kindChoice is the kind of a row with choices. It follows the kinds of events.
+// kindChoice is the kind of a row with choices. It is the first number that no kind of event has.
 const kindChoice = trace.KindCount
 
 func (r row) kindName() string {
@@ -29,7 +29,7 @@ func (r row) kindName() string {
 // newRows inserts the choices between the events, each where it took effect. It omits choices whose time was after the
 // end of the run.
 func newRows(events []trace.Event, choices []trace.Choice) []row {
-	lanesWithEvents := map[string]bool{} // by lane
+	lanesWithEvents := map[string]bool{}
 	for _, e := range events {
 		lanesWithEvents[e.Lane] = true
 	}
@@ -39,7 +39,7 @@ func newRows(events []trace.Event, choices []trace.Choice) []row {
 		for i := range len(worldEvents) + 1 {
 			for len(placed) > 0 && placed[0].at == i {
 				r := choiceRow(worldEvents, placed[0])
-				if !lanesWithEvents[r.Lane] { // drawn for the whole run, or by its nemesis
+				if !lanesWithEvents[r.Lane] { // The choice belongs to the whole run, or to its nemesis.
 					r.Lane, r.Text = "world", r.Lane+": "+r.Text
 				}
 				rows = append(rows, r)
@@ -79,7 +79,7 @@ type placed struct {
 // placeChoices finds the places of one World's choices: after the event in which they were asked for, and not
 // before their time.
 func placeChoices(events []trace.Event, world int, choices []trace.Choice) []placed {
-	numbered := make([]uint64, len(events)) // the last ID so far
+	numbered := make([]uint64, len(events)) // for each event, the highest ID up to it
 	last := uint64(0)
 	for i, e := range events {
 		last = max(last, e.ID)

@@ -66,7 +66,7 @@ func TestChoicesAreDrawnBetweenTheirCauseAndTheirEffect(t *testing.T) {
 	})
 }
 
-// lastRowOf returns the row of event number n-1.
+// lastRowOf returns the row of the last of the first n events. Rows of choices are not counted.
 func lastRowOf(rows []row, n int) int {
 	for i, r := range rows {
 		if r.Kind != kindChoice {
@@ -79,8 +79,9 @@ func lastRowOf(rows []row, n int) int {
 	return len(rows)
 }
 
+// TestEqualDescriptionsAreOneRow checks that choices with the same time, lane and text share one row of the timeline.
 func TestEqualDescriptionsAreOneRow(t *testing.T) {
-	described, _ := staleLevel()
+	described, _ := staleLevel() // a small sample of a failing run
 	var shown [][]string
 	for _, r := range newRows(described.Outcome.Trace, described.Outcome.Choices) {
 		if r.Kind == kindChoice {

@@ -16,10 +16,10 @@ type scene struct {
 	nodes  []string // in order of appearance
 	lanes  []lane   // in order of appearance
 	laneOf []int    // by event: the lane on which it is drawn
-	cause  []int    // by event
+	cause  []int    // by event: the event that has caused it
 
 	messages []message
-	spans    []span
+	spans    []span // intervals that are drawn across several events
 	clocks   []clock
 	decides  [][2]int // a choice, and the event that it affected
 	failed   int      // the event of the failure
@@ -27,6 +27,7 @@ type scene struct {
 	nodeIndex, laneIndex map[string]int
 }
 
+// lane is a column of the timeline. It has the events of a task or of a node.
 type lane struct {
 	name string
 	node int
@@ -34,7 +35,7 @@ type lane struct {
 
 const none = -1
 
-// newScene finds the parts of a run. who is the lane of the failure, or empty.
+// newScene finds the parts of a run. who is the name of the lane on which the failure is drawn, or empty.
 func newScene(events []row, who string) *scene {
 	s := &scene{
 		events: events, laneOf: make([]int, len(events)), cause: make([]int, len(events)), failed: none,
@@ -115,7 +116,7 @@ type message struct {
 }
 
 func (s *scene) findMessages() {
-	open := map[int]int{} // message without an end, by its send event
+	open := map[int]int{} // the index of each message that has no end yet, by its send event
 	for i, e := range s.events {
 		switch e.Kind {
 		case trace.Send:

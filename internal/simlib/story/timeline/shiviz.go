@@ -15,9 +15,9 @@ import (
 // with the delimiter between runs, which is empty. For pasted text, ShiViz uses the same expression by default.
 const shiVizHeader = `(?<event>.*)\n(?<host>\S*) (?<clock>{.*})` + "\n\n"
 
-// writeShiViz writes two lines for each event: what happened, then the host and its vector clock. It omits
-// steps and log lines, but what a step learned from its cause is included in the clocks of all later events of
-// its node.
+// writeShiViz writes a run for ShiViz, a viewer of distributed logs. Each event has two lines: what happened, then the
+// host and its vector clock. The steps of tasks and log lines are omitted, but the vector clock of a step's cause is
+// still merged into the clocks of all later events of its node.
 func writeShiViz(w io.Writer, s *scene) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, shiVizHeader)
@@ -30,7 +30,8 @@ func writeShiViz(w io.Writer, s *scene) error {
 		if e.ID == 0 {
 			continue
 		}
-		// The lane where it happened, not where it is drawn: a receiver does not know about lost messages.
+		// Use the node on which the event happened, and not the node at which the diagram draws it: a receiver does not
+		// know about lost messages.
 		node := s.lanes[s.lane(e.Lane)].node
 		if cause := s.cause[i]; cause != none {
 			for other, known := range after[cause] {

@@ -17,7 +17,8 @@ const (
 	fault    spanKind = "fault"
 )
 
-// span lasts from one event to another. If to is none, it lasts until the end.
+// span is a period in which a condition holds. from and to are indexes of events; to is the constant none if the span
+// lasts until the end of the run.
 type span struct {
 	kind     spanKind
 	nodes    []int
@@ -109,5 +110,6 @@ func (s *scene) affectedNodes(text string) []int {
 	return nodes
 }
 
-// isOutsideNodes reports whether a lane belongs to no node: events outside of nodes, and messages of the test.
+// isOutsideNodes reports whether a name in scene.nodes is no real node. "world" has the events that belong to no node,
+// and "check" has the messages of the test.
 func isOutsideNodes(node string) bool { return node == "world" || node == "check" }

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// Limits of removeBulk. It applies to schedules with more than bulkAbove choices, and ends at bulkUntil choices. Such
-// schedules take so long to run that shrinking often has time for only a few dozen runs.
+// Limits of removeBulk. It applies to schedules with more than bulkAbove choices, which take so long to run that
+// shrinking often has time for only a few dozen runs. It ends once at most bulkUntil choices are left. It divides a run
+// into bulkParts ranges.
 const (
 	bulkAbove = 4096
 	bulkUntil = earlyAbove

@@ -13,13 +13,14 @@ import (
 
 const (
 	maxCalmRuns = 400
-	calmAbove   = 12 // failCalmly applies to failures with more delays and ranks than this
+	calmAbove   = 12 // failCalmly needs a failure with more delays and task ranks than this
 	retryAbove  = 16 // retryCalmly applies to failures with more choices than this
 )
 
 // failCalmly replaces a failure with many delays by a calm failure. Some failures do need their delays, so it leaves
 // half of the time to the later stages. A failure without faults is replaced only if it is very large.
 func (s *search) failCalmly() bool {
+	// The kinds after seed are delays, stalls and picks of tasks.
 	timing := len(s.best.where(func(e entry) bool { return e.stream.kind > seed }))
 	if timing <= calmAbove || !s.best.hasNemesis() && timing <= lateAbove {
 		return false
@@ -31,8 +32,8 @@ func (s *search) failCalmly() bool {
 	return ok
 }
 
-// retryCalmly shrinks other calm failures, and keeps the smallest. Faults that merely put the program into the right
-// state at the right time cannot be removed from a run, but another run may not need them.
+// retryCalmly finds other calm runs with the same failure, shrinks them, and keeps the smallest. Faults that merely put
+// the program into the right state at the right time cannot be removed from a run, but another run may not need them.
 func (s *search) retryCalmly() {
 	for len(s.best) > retryAbove && s.best.hasNemesis() {
 		found, ok := s.findCalm(len(s.Choices), s.Spent)
@@ -85,13 +86,14 @@ func isOfNemesis(stream string) bool { return strings.Contains(stream, "nemesis"
 type redrawn int
 
 const (
-	seedsRedrawn  redrawn = iota
-	faultsRedrawn         // when and where faults happen
-	kindsRedrawn          // which kinds of faults are enabled
-	stallsRedrawn         // which tasks are late; ranks and latencies, which are most of the choices, stay the default
+	seedsRedrawn  redrawn = iota // only the seeds of random numbers; the variants below redraw them too
+	faultsRedrawn                // when and where faults happen
+	kindsRedrawn                 // which kinds of faults are enabled
+	stallsRedrawn                // which tasks are late; ranks and latencies (most choices) stay the default
 )
 
-// calm draws some choices anew, and answers all other questions from a schedule.
+// calm is the chooser of a calm run. It draws the choices that redrawn names from random, and takes all other choices
+// from kept, which replays the configuration and the faults of the failing run.
 type calm struct {
 	kept, random choice.Chooser
 	redrawn      redrawn

@@ -1,8 +1,8 @@
-// Package shrink searches for a small schedule that fails like a given one. A schedule consists of the choices
+// Package shrink searches for a small schedule that fails like a given schedule. A schedule consists of the choices
 // of a run that did not get the default answer.
 //
 //	search.go     the order of the stages, and the runs
-//	bulk.go       first steps for a schedule with very many choices: thousands of them in one run
+//	bulk.go       first steps for a schedule with very many choices, which remove many in each run
 //	remove.go     removes groups of choices: faults, streams, ranges, single choices
 //	calm.go       the same failure in a run with few or no delays
 //	late.go       the same failure in a run with default choices until shortly before it

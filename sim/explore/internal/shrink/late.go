@@ -5,8 +5,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore/internal/steps"
 )
 
-// Limits of the search for a late failure. It applies only to failures with more than lateAbove choices:
-// smaller ones shrink quickly without it.
+// These are the limits of failLate. It tries lateSeeds seeds for each step at which the random choices begin. It
+// applies only to failures with more than lateAbove choices, because smaller failures shrink quickly without it.
 const (
 	lateSeeds = 10
 	lateAbove = 256

@@ -15,8 +15,11 @@ const (
 	pairsBelow   = 24
 )
 
-// simplify searches for a failure that depends on less. Removing choices one by one preserves the coincidences
+// simplify searches for a failure that depends on fewer choices. Removing choices one by one preserves the coincidences
 // of the original run; a person would first try whether a single long delay is enough.
+//
+// In this file, a stream is a named sequence of choices, such as the delays of one task, and the answer of a choice is
+// its value. The environment of a run is its choices of configuration and faults.
 func (s *search) simplify() bool {
 	return s.renameTasks() || s.replaceAllByLongWait(longWaitRuns) || s.replacePairByLongWait()
 }

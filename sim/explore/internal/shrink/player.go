@@ -8,12 +8,13 @@ import (
 )
 
 // player answers the questions (choice.Choice) of a run from a schedule, and gives the default answer to all other
-// questions. It only reads the schedule, so several players can use one.
+// questions. Each question belongs to a stream, a named sequence of questions such as the latencies of one link. A
+// player only reads its schedule, so several players can share a schedule.
 type player struct {
 	schedule schedule
-	count    uint64             // number of questions
+	count    uint64             // number of questions asked so far
 	used     []uint64           // for each choice of the schedule, the value of count when it was used; 0: never
-	byName   map[string]section // by stream, with its kind
+	byName   map[string]section // by the name of the stream, which includes its kind; see nameOf
 	byID     map[uint64]section // like byName, but by stream ID; filled at a stream's first question
 }
 

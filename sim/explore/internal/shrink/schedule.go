@@ -33,14 +33,15 @@ type stream struct {
 // are removed first.
 type kind uint8
 
+// The kinds of choices, in the order of removal.
 const (
 	config kind = iota
 	fault
-	seed
-	delay
-	stall
-	pick
-	kinds
+	seed  // the seed of a source of random numbers
+	delay // how long a message or a write takes
+	stall // a pause of a task
+	pick  // which task runs next
+	kinds // the number of kinds
 )
 
 func kindOf(name string) kind {
@@ -132,7 +133,7 @@ func (s schedule) has(e entry) bool {
 	return found
 }
 
-// common returns those choices of a group that the schedule still has.
+// common returns the choices of group that s still has.
 func (s schedule) common(group schedule) schedule {
 	var common schedule
 	for _, e := range group {
@@ -203,8 +204,8 @@ func byStream(s schedule) []schedule { return groupBy(s, func(e entry) *stream {
 // single returns each choice as a group of its own.
 func single(s schedule) []schedule { return slices.Collect(slices.Chunk(s, 1)) }
 
-// episode identifies one fault: the streams "nemesis/cut/where" and "nemesis/cut/when" use the same question number for
-// the same fault.
+// episode identifies the choices that belong to one fault. The streams "nemesis/cut/where" and "nemesis/cut/when" have
+// the subject "nemesis/cut/", and use the same question number n for the same fault.
 type episode struct {
 	subject string
 	n       uint64

@@ -65,7 +65,7 @@ type search struct {
 	runs    int
 	others  map[uint64]Result // results of schedules that do not fail like the original, by identity
 
-	calmRuns int // number of runs that findCalm has made
+	calmRuns int // runs that findCalm has made, in which no task or message is delayed
 }
 
 // minimize makes the best schedule smaller until nothing helps or a limit is reached. The coarse stages come

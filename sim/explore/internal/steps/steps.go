@@ -12,7 +12,7 @@ import "github.com/windtunnel/windtunnel/sim/choice"
 // step count as part of the first step.
 type Switch struct {
 	first, second choice.Chooser
-	until, done   uint64
+	until, done   uint64           // the number of steps after which it switches, and the steps so far
 	schedule      *choice.Schedule // the current chooser's schedule; nil until it is asked for
 }
 
@@ -69,8 +69,8 @@ type recordedFollower struct {
 // StepDone implements choice.Follower.
 func (r recordedFollower) StepDone() { r.follower.StepDone() }
 
-// Record returns a chooser that records the answers of another one. It is a choice.Follower if the other one
-// is.
+// Record returns a chooser that records the answers of the given chooser. The result is a choice.Follower if the given
+// chooser is.
 func Record(chooser choice.Chooser) (choice.Chooser, *choice.Recorder) {
 	recorder := choice.NewRecorder(chooser)
 	if follower, ok := chooser.(choice.Follower); ok {

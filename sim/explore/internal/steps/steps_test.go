@@ -8,6 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+// The Switch asks the replayer for 12 steps, and then the seeded chooser. Until it switches, Schedule must return the
+// replayer's answers without copying them again at each step.
 func TestSwitchCopiesItsScheduleOnce(t *testing.T) {
 	answers := map[string]int{"stall g1 3": 2}
 	s := NewSwitch(choice.NewReplayer(answers, nil), 12, choice.NewSeeded(1))

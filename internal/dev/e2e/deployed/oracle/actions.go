@@ -10,10 +10,11 @@ import (
 
 // This file has the rules of stopping a job (docs/operating/outages.md), and of changing it while it runs.
 
-// abortDelay is how long after the warm-up a threshold begins to abort a job.
+// abortDelay is how many seconds after the warm-up a threshold begins to abort a job.
 const abortDelay = 10
 
-// checkSilence requires that no request is sent after a time, except by a worker that resumes after a stall.
+// checkSilence requires that the target gets no request after a time, in seconds, except from a worker that resumes
+// after a stall. rule names the check in a failure.
 func (j *judge) checkSilence(rule string, after float64) {
 	for _, r := range j.lines {
 		resumes := func(f plan.Fault) bool {
@@ -24,6 +25,8 @@ func (j *judge) checkSilence(rule string, after float64) {
 	}
 }
 
+// checkStop requires that the load ends in time after a complete result, a signal or a cancellation. The limit is
+// longer if an outage interferes.
 func (j *judge) checkStop() {
 	const confirmed = "load ends 35 s after a confirmed stop"
 	if j.hasEnded() && j.result.Complete {
@@ -46,6 +49,7 @@ func (j *judge) checkStop() {
 	}
 }
 
+// checkAbort requires that the load ends soon after the target's log shows that an aborting threshold is crossed.
 func (j *judge) checkAbort() {
 	const shownWithin, step = 3, 0.5 // A threshold must stay crossed for a while, so that a report shows it.
 	for _, t := range j.Plan.Thresholds {
@@ -65,6 +69,8 @@ func (j *judge) checkAbort() {
 	}
 }
 
+// checkChanges requires that a confirmed pause or change of the rate is listed in the result, and takes effect at the
+// target.
 func (j *judge) checkChanges() {
 	d, isChanged := j.did(plan.Pause, plan.SetRate)
 	if !isChanged || d.Code != 0 {
@@ -87,6 +93,7 @@ func (j *judge) checkChanges() {
 		if resumed, isResumed := j.did(plan.Resume); isResumed {
 			until = resumed.At
 		}
+		// A request whose step name ends in 1 is the first of its iteration.
 		n := j.count(func(r Request) bool { return r.At > from && r.At < until && strings.HasSuffix(r.Step, "1") })
 		j.check("a paused job sends nothing", n == 0, "it has begun %d iterations", n)
 		return

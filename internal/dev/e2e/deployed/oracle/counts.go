@@ -12,6 +12,7 @@ import (
 // This file has the rules of "What happened to every planned request" in docs/load/results.md, and the rules about the
 // amount of load.
 
+// checkCounts compares the request counts of the result with each other, and with the target's log.
 func (j *judge) checkCounts() {
 	if !j.hasEnded() {
 		return
@@ -27,7 +28,9 @@ func (j *judge) checkCounts() {
 		}
 		most += longest * (sum.RefusedSent + sum.UnknownAtMost + sum.Missing)
 	}
-	if r.Complete || !j.Plan.Has(func(w plan.Workflow) bool { return w.Users > 0 }) { // Lost users may send any number.
+	// Virtual users on a lost worker may have sent any number of requests, so a plan with users has a bound only if its
+	// result is complete.
+	if r.Complete || !j.Plan.Has(func(w plan.Workflow) bool { return w.Users > 0 }) {
 		j.check("the result bounds what has arrived", len(j.Log) <= most,
 			"%d requests have arrived, and the result allows %d", len(j.Log), most)
 	}
@@ -48,7 +51,8 @@ func (j *judge) checkThroughput() {
 		"it is %.1f a second, and the target has responded %d times in %v s", j.result.Throughput, responses, lasts)
 }
 
-// checkPace requires that users keep their pauses, whatever the target responds. Each outage may start them anew.
+// checkPace requires that virtual users keep their pauses, whatever the target responds. Each fault allows one more
+// iteration for each user, because it may restart the users.
 func (j *judge) checkPace() {
 	for i, w := range j.Plan.Workflows {
 		if w.Users == 0 || w.Pauses() == 0 || w.Lasts == 0 {
@@ -60,7 +64,7 @@ func (j *judge) checkPace() {
 	}
 }
 
-// checkLoad requires that the load of a run that has passed has reached the target.
+// checkLoad requires that the target has received the planned load, if the command has exited with code 0.
 func (j *judge) checkLoad() {
 	planned, arrived := 0.0, 0
 	for i, w := range j.Plan.Workflows {
@@ -77,8 +81,8 @@ func (j *judge) checkLoad() {
 		planned-float64(arrived) <= 0.01*max(planned, float64(len(j.Log))), "%d of %v iterations", arrived, planned)
 }
 
-// timeInIterations returns how long the users of a workflow have waited for responses. A call of a Go function that has
-// failed takes as long as the earlier calls that have succeeded (docs/load/jobs.md).
+// timeInIterations returns how long the users of a workflow have waited for responses. A failed call of a Go function
+// counts as lasting at least the mean time of the earlier successful calls (docs/load/jobs.md).
 func (j *judge) timeInIterations(workflow int) (sum float64) {
 	type iteration struct {
 		end, took float64
@@ -105,7 +109,8 @@ func (j *judge) timeInIterations(workflow int) (sum float64) {
 	return sum
 }
 
-// checkOrder checks the key `after`. A lost worker may still send when the next workflow has begun.
+// checkOrder checks that workflow b begins after workflow a has ended, if the job file says so with `after`. It does
+// not apply if a worker was lost, because that worker may still send when b has begun.
 func (j *judge) checkOrder() {
 	first := slices.IndexFunc(j.Log, func(r Request) bool { return r.Workflow == "b" })
 	if first < 0 || !j.Plan.Workflows[1].After || len(j.result.Lost) > 0 || !j.hasEnded() {

@@ -1,4 +1,5 @@
-// Package oracle judges a run of the shipped command by what its user and the owner of its target have seen.
+// Package oracle judges a load test that the built windtunnel command has run. It uses only what can be seen from
+// outside: the command's output, and the request log of the target, which is the server under load.
 //
 // Its rules are the promises of the manual. It imports nothing of the product, so it shares no mistake with it. All
 // times are in seconds since the command was started.

@@ -8,28 +8,30 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
 )
 
-// Patience is how long the command may take: the longest load and its deadline, three outages, and a wait for workers.
+// Patience is how many seconds the command `windtunnel run` may take. It allows for the longest load and its deadline,
+// three outages, and a wait for workers.
 const Patience = 900
 
-// Evidence is what has been seen of a run.
+// Evidence is what the user and the target have seen of one load test. All times are in seconds since the command was
+// started.
 type Evidence struct {
 	Plan   plan.Plan
-	Log    []Request
-	Done   []Done
+	Log    []Request    // the requests that the target has received
+	Done   []Done       // what the user has done
 	Faults []plan.Fault // the faults that have begun, with their real durations
 
-	Code        int // exit code of `run`; -1 if a signal has ended it
-	Ended       float64
-	Result      []byte // results.json; nil if there is none
-	CompareCode int    // exit code of `compare`, with Plan.Compare
+	Code        int     // exit code of `run`; -1 if a signal has ended it
+	Ended       float64 // when `run` has exited
+	Result      []byte  // results.json; nil if there is none
+	CompareCode int     // exit code of `compare`, with Plan.Compare
 }
 
-// Request is a line of the target's log. The judge joins the lines of one request, which has retries or redirects.
+// Request is a line of the target's log. A request with retries or redirects has several lines, which the judge joins.
 type Request struct {
 	At, Took                  float64
 	Workflow, Step, Iteration string
-	Node                      string // the node that has sent the request
-	Target                    plan.Behavior
+	Node                      string        // the node that has sent the request
+	Target                    plan.Behavior // how the target has handled the request
 
 	check plan.Check // the check of the request's workflow
 }
@@ -71,6 +73,7 @@ type line struct {
 	Crossed, Undecided bool
 }
 
+// judge checks the evidence of one run against the rules, and collects the violations.
 type judge struct {
 	Evidence           // its Log has one line for each request
 	lines    []Request // the log as the target has written it
@@ -139,7 +142,7 @@ func (j *judge) iterations(workflow int, from, until float64) int {
 	return j.count(func(r Request) bool { return r.Step == plan.NameOf(workflow)+"1" && r.At >= from && r.At < until })
 }
 
-// did returns the first action of some kinds that the user has taken while the command ran.
+// did returns the first action with one of the verbs that the user has taken while the command ran.
 func (j *judge) did(verbs ...plan.Verb) (_ Done, found bool) {
 	for _, d := range j.Done {
 		if slices.Contains(verbs, d.Do) && d.At < j.Ended {
@@ -149,10 +152,12 @@ func (j *judge) did(verbs ...plan.Verb) (_ Done, found bool) {
 	return Done{}, false
 }
 
+// stop returns the first action by which the user has stopped the load test.
 func (j *judge) stop() (_ Done, found bool) {
 	return j.did(plan.Interrupt, plan.Terminate, plan.Cancel)
 }
 
+// isChanged reports whether the user has paused the load or changed its rate.
 func (j *judge) isChanged() bool {
 	_, found := j.did(plan.Pause, plan.SetRate)
 	return found
@@ -162,7 +167,7 @@ func (j *judge) hasEnded() bool {
 	return slices.Contains([]string{"COMPLETED", "PARTIAL", "FAILED", "TIMEOUT", "CANCELLED"}, j.result.State)
 }
 
-// recovered returns when the nodes have reconnected after a fault.
+// recovered returns the time by which the nodes must have reconnected after a fault.
 func recovered(f plan.Fault) float64 {
 	switch f.Kind {
 	case plan.SlowDisk: // its last operation may just have begun
@@ -188,7 +193,7 @@ func (j *judge) isDisturbed(from, until float64, except ...plan.FaultKind) bool 
 	})
 }
 
-// sendsLoad reports whether a fault has hit a node that sends load.
+// sendsLoad reports whether the node that a fault has hit is a load generator.
 func (j *judge) sendsLoad(f plan.Fault) bool {
 	return j.Plan.Local || plan.RoleOf(f.Node) == plan.Worker
 }

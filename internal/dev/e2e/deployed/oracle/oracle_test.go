@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
 )
 
-// run is evidence whose result is not encoded yet.
+// run is the Evidence of one `windtunnel run`, with the content of its results.json as a map that tests can change.
 type run struct {
 	Evidence
 	result map[string]any
@@ -30,6 +30,7 @@ func goodRun() *run {
 	return r
 }
 
+// broken judges the run, and returns the names of the rules that it breaks.
 func (r *run) broken(t *testing.T) (rules []string) {
 	if _, isSet := r.result["exit_code"]; !isSet {
 		r.result["exit_code"] = r.Code
@@ -44,16 +45,19 @@ func (r *run) broken(t *testing.T) (rules []string) {
 	return rules
 }
 
+// slowDown makes the target respond slowly to all requests.
 func (r *run) slowDown() {
 	for i := range r.Log {
 		r.Log[i].Target, r.Log[i].Took = plan.Slow, plan.SlowTime
 	}
 }
 
+// do records an action of the user at 5 s.
 func (r *run) do(verb plan.Verb) {
 	r.Done = []Done{{Action: plan.Action{Do: verb, At: 5, Rate: 10}, Ended: 5}}
 }
 
+// splitFor cuts a worker off the network at 4 s, for some seconds.
 func (r *run) splitFor(lasts float64) {
 	r.Faults = []plan.Fault{{Kind: plan.Split, Node: "x-w1", At: 4, Lasts: lasts}}
 }
@@ -65,12 +69,14 @@ func (r *run) cancel() {
 	r.result = map[string]any{"state": "CANCELLED", "requests": 10, "ok": 10}
 }
 
+// findRate makes the run a search for the highest rate, against a target that can serve 10/s. The result claims the
+// rate low.
 func (r *run) findRate(low float64) {
 	r.Plan.FindRate, r.Plan.Capacity = true, 10
 	r.result["highest_rate"] = map[string]any{"rate": low, "low": low, "limit": "target"}
 }
 
-func TestRightRunsBreakNoRule(t *testing.T) {
+func TestCorrectRunsBreakNoRule(t *testing.T) {
 	for name, change := range map[string]func(*run){
 		"a healthy target passes":         func(*run) {},
 		"a slow target fails":             func(r *run) { r.slowDown(); r.Code = 1 },
@@ -90,6 +96,7 @@ func TestRightRunsBreakNoRule(t *testing.T) {
 	}
 }
 
+// A result that is incomplete after a cancellation and an outage of only 5 s breaks a rule.
 func TestABriefOutageLeavesACancelledJobComplete(t *testing.T) {
 	r := goodRun()
 	r.cancel()

@@ -8,8 +8,8 @@ import (
 
 // This file has the rules of docs/operating/outages.md.
 
-// freeFor returns how long a fault may last without any effect on the result. It returns a negative time if even a
-// short fault may have an effect.
+// freeFor returns for how many seconds a fault may last without any effect on the result. It returns a negative time if
+// even a short fault may have an effect.
 func (j *judge) freeFor(f plan.Fault) float64 {
 	role, free := plan.RoleOf(f.Node), 10.0
 	isOfLink := f.Kind == plan.Split || f.Kind == plan.Deaf || f.Kind == plan.Mute
@@ -33,6 +33,7 @@ func (j *judge) freeFor(f plan.Fault) float64 {
 	return free
 }
 
+// checkOutage requires a verdict and a complete result from a run that has no outage, or one short outage.
 func (j *judge) checkOutage() {
 	outages, r := j.outages(), j.result
 	_, isStopped := j.stop()

@@ -9,6 +9,8 @@ import (
 // This file has the rules of checks and connections in docs/load/jobs.md: what one request is, and when it
 // has succeeded.
 
+// succeeded reports whether a request passes the check of its workflow. r.Target is what the target has done with the
+// request; plan.Garbles is a status 203 with an error in the body, and plan.Moves is a redirect.
 func (r Request) succeeded() bool {
 	switch r.Target {
 	case plan.Healthy, plan.Slow:
@@ -24,7 +26,8 @@ func (r Request) hasResponse() bool {
 	return !slices.Contains([]plan.Behavior{plan.Hangs, plan.Drops, plan.Crashes}, r.Target)
 }
 
-// hasTime reports whether the request has a response time. A timeout counts with its length.
+// hasTime reports whether the request has a response time. A request without a response has one if it took at least a
+// second, as a timeout does.
 func (r Request) hasTime() bool { return r.hasResponse() || r.Took >= 1 }
 
 // tries is what the target has seen of one request so far.
@@ -33,8 +36,8 @@ type tries struct {
 	retries int
 }
 
-// joinTries gives each request one line, with its last outcome and its total time. It requires that a request is sent
-// again exactly if its workflow asks for that.
+// joinTries merges the retries and redirects of each request into one element of the log, with the last outcome and the
+// total time. It requires that a request is sent again exactly if its workflow asks for that.
 func (j *judge) joinTries() {
 	var joined []Request
 	all := map[[2]string]*tries{}
@@ -76,4 +79,5 @@ func follows(w plan.Workflow, r Request) bool {
 	return r.Target == plan.Moves && (w.Redirects > 0 || w.Function)
 }
 
+// workflowOf returns the plan of a request's workflow. Workflows are named "a", "b", and so on.
 func (j *judge) workflowOf(r Request) plan.Workflow { return j.Plan.Workflows[r.Workflow[0]-'a'] }

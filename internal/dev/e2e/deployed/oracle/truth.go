@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
 )
 
-// networkTime is what the simulated network adds to a response time.
+// networkTime is what the simulated network adds to a response time, in seconds.
 const networkTime = 0.002
 
 // truth is what the target's log says about a threshold. The threshold is written as a sum with one term for each
@@ -26,7 +26,8 @@ type truth struct {
 
 func (t truth) canHold() bool { return t.low <= 1e-6 }
 
-// canBeCrossed reports whether the threshold may be crossed. That includes a figure that was not measured.
+// canBeCrossed reports whether the threshold may be violated. A threshold whose metric may have no measurement counts
+// as possibly violated.
 func (t truth) canBeCrossed() bool { return t.high >= -1e-6 || t.certain == 0 }
 
 func (t truth) String() string {
@@ -34,7 +35,7 @@ func (t truth) String() string {
 		t.threshold, t.certain, t.low, t.high)
 }
 
-// view says which requests of the log count.
+// view says which requests of the log count. Its times are in seconds, like Request.At.
 type view struct {
 	until   float64 // later requests do not count
 	settled float64 // requests that end later may have been interrupted
@@ -64,6 +65,7 @@ func (j *judge) warmUpEnd() (from, until float64) {
 	return from, until
 }
 
+// truthOf computes the bounds of a threshold's sum from the requests of the log that count in the view v.
 func (j *judge) truthOf(t plan.Threshold, v view) truth {
 	x, terms := truth{threshold: t}, []float64(nil)
 	from, until := j.warmUpEnd()

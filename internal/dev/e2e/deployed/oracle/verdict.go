@@ -7,9 +7,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
 )
 
-// This file has the rules of docs/reference/exit-codes.md: the codes 0 and 1 are statements about the target.
+// This file checks the exit code of a load test against the rules of docs/reference/exit-codes.md. The codes 0 and 1
+// are claims about the target, the service under load, so they are compared with the target's own log of requests.
 
-const cancelled = 130
+const cancelled = 130 // the exit code after the user has cancelled the job
 
 // defaultFigure is the error rate of the requests whose errors no threshold of the plan limits.
 const defaultFigure = "default"
@@ -25,6 +26,7 @@ func (j *judge) isLimited(r Request) bool {
 	})
 }
 
+// checkEnd checks that the command has ended, with a documented exit code that agrees with its result file.
 func (j *judge) checkEnd() {
 	stop, isStopped := j.stop()
 	j.check("the command ends", j.Ended < Patience, "it was killed after %d s", Patience)
@@ -41,6 +43,7 @@ func (j *judge) checkEnd() {
 	}
 }
 
+// checkPass checks that the target's log justifies an exit code of 0.
 func (j *judge) checkPass() {
 	if j.Code != 0 {
 		return
@@ -61,6 +64,7 @@ func (j *judge) checkPass() {
 	}
 }
 
+// checkFailure checks that the target's log justifies an exit code of 1.
 func (j *judge) checkFailure() {
 	if j.Code != 1 {
 		return
@@ -78,8 +82,8 @@ func (j *judge) checkFailure() {
 	j.check("exit code 1 means that a threshold is crossed", isCrossed, "the job is %s: %v", j.result.State, truths)
 }
 
-// checkLines judges each threshold that a complete result has decided. The exit code alone would not show a wrong
-// threshold, because one crossed threshold is enough to set it.
+// checkLines checks each threshold that a complete result reports as held or crossed. The exit code alone would not
+// show a wrongly judged threshold, because one crossed threshold is enough to set it.
 func (j *judge) checkLines() {
 	if j.result.State != "COMPLETED" || !j.result.Complete {
 		return
@@ -114,8 +118,8 @@ func (j *judge) mayHaveEndedEarly(t plan.Threshold) bool {
 	return false
 }
 
-// checkComparison judges `compare --fail-if` on the p95. The baseline is quick, and a slow response is far slower. A
-// request without a response may have any time.
+// checkComparison judges `compare --fail-if` on the p95. In the baseline run the target responds quickly, and a slow
+// response takes far longer. A request without a response may have any response time.
 func (j *judge) checkComparison() {
 	if !j.Plan.Compare {
 		return
@@ -128,7 +132,7 @@ func (j *judge) checkComparison() {
 	j.check("compare passes only a target that is as fast as before", j.CompareCode != 0 || bad <= all/5,
 		"%d of %d requests were slow or had no response", bad, all)
 	isHealthy := j.count(func(r Request) bool { return r.Target != plan.Healthy }) == 0
-	isTooShort := j.CompareCode == 6 && (all < 400 || j.Ended-from < 10) // for an interval of the p95
+	isTooShort := j.CompareCode == 6 && (all < 400 || j.Ended-from < 10) // for a confidence interval of the p95
 	j.check("compare passes a target that has not changed", j.CompareCode == 0 || isTooShort || !isHealthy,
 		"its exit code is %d", j.CompareCode)
 }

@@ -11,7 +11,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// Read returns the plans in the files that match a pattern. Each file has a list of them.
+// Read returns the plans in the YAML files that match a pattern. Each file has a list of plans. A plan describes one
+// end-to-end test: a cluster, a job, the behavior of its target, and faults.
 func Read(pattern string) (all []Plan, err error) {
 	paths, _ := filepath.Glob(pattern)
 	for _, path := range paths {
@@ -36,7 +37,7 @@ func Read(pattern string) (all []Plan, err error) {
 	return all, nil
 }
 
-// String returns the plan as an item of a file.
+// String returns the plan as an item of a YAML list, in the form that Read accepts.
 func (p *Plan) String() string {
 	data, err := yaml.Marshal([]*Plan{p})
 	if err != nil {
@@ -120,6 +121,7 @@ func (p *Plan) validateFaults() error {
 	return nil
 }
 
+// validateCombination refuses settings that are valid by themselves, but whose joint result cannot be predicted.
 func (p *Plan) validateCombination() error {
 	_, crashes := p.Crash()
 	isDisturbed := len(p.Faults)+len(p.Actions) > 0

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Job returns the job file. The path of each request is /WORKFLOW/STEP/ITERATION.
+// Job returns the job file for the plan of an end-to-end test. The path of each request is /WORKFLOW/STEP/ITERATION.
 func (p *Plan) Job(target string) string {
 	var b strings.Builder
 	line := func(isWanted bool, format string, args ...any) {
@@ -56,6 +56,7 @@ func checks() map[Check]string {
 	}
 }
 
+// request returns the YAML value of the key http for a step, counted from 0, of the workflow with this name.
 func (w Workflow) request(name string, step int) string {
 	query, more := "", ""
 	if w.NeedsValue {

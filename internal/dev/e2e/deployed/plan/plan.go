@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// Plan is all that differs between two runs, except for the schedule.
+// Plan describes one end-to-end run of a load test: its cluster, its job, what the target (the server under load) and
+// the user do, and the faults. Only the simulator's schedule is not part of it. Times are in seconds.
 type Plan struct {
 	Name string
 
@@ -20,14 +21,15 @@ type Plan struct {
 
 	Workflows  []Workflow  // their names are "a" and "b"
 	Thresholds []Threshold `yaml:",omitempty,flow"`
-	WarmUp     float64     `yaml:",omitempty"`
+	WarmUp     float64     `yaml:",omitempty"` // the first part of the load, which is not measured
 	Degrade    bool        `yaml:",omitempty"` // no other worker takes over lost load
-	AcceptLost bool        `yaml:",omitempty"`
+	AcceptLost bool        `yaml:",omitempty"` // the job passes even if some outcomes are unknown
 	Lenient    bool        `yaml:",omitempty"` // late requests and late reports do not prevent a verdict
 
 	// FindRate makes the thresholds the criteria of `run --find-rate`.
 	FindRate bool `yaml:",omitempty"`
-	// Compare runs the job against a healthy target first, and then has `compare` judge the p95 of both runs.
+	// Compare runs the job against a healthy target first, and then has `windtunnel compare` judge the p95 of both
+	// runs.
 	Compare bool `yaml:",omitempty"`
 
 	Capacity float64   `yaml:",omitempty"` // requests a second that the target serves, in a queue; 0: no limit
@@ -73,10 +75,10 @@ const MaxTime = 0.5
 // Threshold is "Figure{part} < Limit", or ">" for rate and requests. The unit of Limit is milliseconds, percent,
 // requests, or requests a second.
 type Threshold struct {
-	Figure                     string
+	Figure                     string // the metric, such as "p95"
 	Workflow, Step, Datacenter string `yaml:",omitempty"`
 	Limit                      float64
-	Abort                      bool `yaml:",omitempty"`
+	Abort                      bool `yaml:",omitempty"` // crossing the threshold stops the job
 }
 
 // Behavior is what the target does with a request.
@@ -89,7 +91,7 @@ const (
 	Fails   Behavior = "fails"   // it responds with status 500
 	Busy    Behavior = "busy"    // it responds with status 503, which invites a retry
 	Garbles Behavior = "garbles" // it responds with status 203, and a body that reports an error
-	Moves   Behavior = "moves"   // it redirects to an address at which it does not move again
+	Moves   Behavior = "moves"   // it redirects once, to a URL that does not redirect
 	Hangs   Behavior = "hangs"   // it does not respond until the client gives up
 	Drops   Behavior = "drops"   // it closes the connection
 	Crashes Behavior = "crashes" // it refuses all connections from then on
@@ -102,7 +104,7 @@ const (
 	Timeout   = 3.0
 )
 
-// Episode is a time in which the target misbehaves. It counts from the target's first request.
+// Episode is a period in which the target misbehaves. From counts from the target's first request.
 type Episode struct {
 	Target         Behavior
 	From           float64 `yaml:",omitempty"`
@@ -139,19 +141,20 @@ type Action struct {
 // FaultKind is a kind of fault.
 type FaultKind string
 
-// The kinds of faults. A link fault hits a node's links toward the gate. At the gate, it hits all links.
+// The kinds of faults. The network faults (Split, Deaf, Mute, BlackHole) affect a node's links toward the gate, or all
+// links if the node is the gate.
 const (
 	Kill      FaultKind = "kill"
 	PowerCut  FaultKind = "power"
 	Shutdown  FaultKind = "term"
 	Stall     FaultKind = "pause"
-	Split     FaultKind = "split"
-	Deaf      FaultKind = "deaf" // the node receives nothing
-	Mute      FaultKind = "mute" // the node's packets are dropped
-	BlackHole FaultKind = "black hole"
-	SlowDisk  FaultKind = "slow disk" // each operation takes as long as the fault lasts
+	Split     FaultKind = "split"      // a partition in both directions
+	Deaf      FaultKind = "deaf"       // the node receives nothing
+	Mute      FaultKind = "mute"       // the node's packets are dropped
+	BlackHole FaultKind = "black hole" // existing connections drop all packets; new connections work
+	SlowDisk  FaultKind = "slow disk"  // each operation takes as long as the fault lasts
 	FullDisk  FaultKind = "full disk"
-	Clock     FaultKind = "clock"
+	Clock     FaultKind = "clock" // the wall clock is wrong by Fault.Ahead
 )
 
 // Fault hits a node, at a time since the start of the command.
@@ -193,14 +196,14 @@ func RoleOf(node string) Role {
 	return User
 }
 
-// Expectation is what a written plan must give, beyond what the oracle demands of each run.
+// Expectation is the result that a hand-written plan must have, in addition to what package oracle checks in every run.
 type Expectation struct {
-	Code int
-	// State is the expected state of the result. If it is set, the result must also explain each request at the target,
-	// name the Lost workers, and have successors for them.
+	Code int // the exit code of the command
+	// State is the expected state of the result. If it is set, the result must also account for each request that the
+	// target has received, name the Lost workers, and have successors for them.
 	State  string   `yaml:",omitempty"`
-	Lost   []string `yaml:",omitempty,flow"` // the workers that are lost, other than by a handover
-	Prints []string `yaml:",omitempty"`
+	Lost   []string `yaml:",omitempty,flow"` // the lost workers, except those that handed their load over
+	Prints []string `yaml:",omitempty"`      // texts that the command must print
 }
 
 // Datacenters returns the names of the datacenters.

@@ -7,8 +7,9 @@ import (
 	"slices"
 )
 
-// Vary returns a valid plan that differs from p by one to three changes, and expects nothing beyond the oracle's rules.
-// Most bugs need several coincidences, so the neighbors of a written plan reveal more than plans that are drawn anew.
+// Vary returns a valid plan that differs from p by one to three changes. The new plan has no expectations of its own,
+// so only the general rules of package oracle judge its run. Most bugs need several coincidences, so small variations
+// of a handwritten plan reveal more than plans that are drawn anew.
 func (p *Plan) Vary(r *rand.Rand) Plan {
 	changes := []func(*Plan, *rand.Rand){
 		moveFault, moveFault, replaceFault, addFault, addFault, addEpisode, addEpisode, addThreshold, addAction,
@@ -31,7 +32,7 @@ func (p *Plan) Vary(r *rand.Rand) Plan {
 
 func pick[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 
-// moment returns a time close to the beginning or the end of something in the plan.
+// moment returns a time, in seconds, close to the beginning or the end of something in the plan.
 func (p *Plan) moment(r *rand.Rand) float64 {
 	moments := []float64{0, p.Workflows[0].Lasts, p.Workflows[0].Lasts * r.Float64()}
 	for _, a := range p.Actions {
@@ -132,7 +133,8 @@ func changeLoad(p *Plan, r *rand.Rand) {
 	}
 }
 
-// changeRequests sets a key of a workflow's requests. It also adds an episode, in which that key may matter.
+// changeRequests changes a setting of a workflow's requests. It also adds an episode, a period in which the target
+// misbehaves, so that the setting may matter.
 func changeRequests(p *Plan, r *rand.Rand) {
 	switch w := &p.Workflows[r.IntN(len(p.Workflows))]; r.IntN(4) {
 	case 0:

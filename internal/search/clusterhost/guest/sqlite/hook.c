@@ -1,7 +1,9 @@
-// A guest with this library announces the statements that it runs with a shared library of SQLite. Package sqlite
-// describes the messages. This is ordinary code of the guest: the library in the folder trap catches its system calls.
+// This library is loaded into a guest, and announces to the host each statement that the guest runs with a shared
+// library of SQLite. internal/simlib/db/sqlite/message.go describes the messages. This is ordinary code of the guest:
+// the library in the folder ../trap catches its system calls.
 //
-// One task of a guest runs at a time, and nothing here changes shared state across a system call or a lock.
+// One thread or process of a guest runs at a time, and nothing here changes shared state across a system call or a
+// lock.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -18,7 +20,9 @@
 
 #define THREAD_LOCAL __thread __attribute__((tls_model("initial-exec")))
 
+// The host's port, the number of fields in a message, and the limits of the SQL and the rows that a message has.
 enum { PORT = 1, FIELDS = 6, MAX_SQL = 32 << 10, SHOWN_ROWS = 3, MAX_ROW = 1000 };
+// SQLite's result codes and column types.
 enum { OK = 0, ROW = 100, DONE = 101, TEXT_TYPE = 3, BLOB_TYPE = 4 };
 
 typedef struct sqlite3 sqlite3;
@@ -58,7 +62,7 @@ struct link {
 struct session {
 	struct session *next;
 	sqlite3 *db;
-	bool is_compared;
+	bool is_compared; // whether the connection is to the database file whose data the search compares
 	struct link *link; // set while it has a transaction block or a cursor
 };
 
@@ -70,12 +74,12 @@ struct statement {
 	sqlite3_stmt *handle;
 	struct link *link;
 	pthread_t thread;
-	long long began, count;
+	long long began, count; // when the statement began, in ns; how many rows it has returned or changed
 	char rows[SHOWN_ROWS * (MAX_ROW + 1) + 1];
 };
 
 static struct library *libraries;
-static struct link *pool;
+static struct link *pool; // the idle links
 static struct session *sessions;
 static struct statement *statements;
 static THREAD_LOCAL int depth; // SQLite runs statements of its own, as when it reads the schema.
@@ -106,6 +110,8 @@ static const struct library *library_of(void *address) {
 	return latest = libraries = l;
 }
 
+// CALLED is the SQLite that the caller of the current function meant to call. INSIDE makes a call into SQLite, during
+// which the hooks announce nothing.
 #define CALLED library_of(__builtin_return_address(0))
 #define INSIDE(call) ({ depth++; int result_ = call; depth--; result_; })
 
@@ -121,14 +127,15 @@ static struct link *take_link(void) {
 
 static void release_link(struct link *l) { l->next = pool, pool = l; }
 
+// An exchange is one message to the host, and the link that carries it.
 struct exchange {
 	struct link *link;
 	char *message;
 	size_t size;
 };
 
-// exchange leaves the reply in the first byte of the message. A fault may have cut the link, which must not affect the
-// service.
+// exchange sends a message, and leaves the reply in the first byte of the message. A fault may have cut the link, which
+// must not affect the service.
 static void *exchange(void *argument) {
 	struct exchange *x = argument;
 	struct link *l = x->link;
@@ -144,11 +151,13 @@ static void *exchange(void *argument) {
 	return NULL;
 }
 
-// Ruby keeps its interpreter lock while it calls SQLite. Other threads may run between two statements all the same.
+// Ruby keeps its interpreter lock while it calls SQLite. ask releases that lock while it waits for the host, because
+// other threads may run between two statements in a real run, too.
 extern int ruby_thread_has_gvl_p(void) __attribute__((weak));
 extern int rb_during_gc(void) __attribute__((weak));
 extern void *rb_thread_call_without_gvl2(void *(*)(void *), void *, void *, void *) __attribute__((weak));
 
+// ask sends a message to the host, and returns the reply of one byte.
 static char ask(struct link *l, const char *const fields[FIELDS]) {
 	int error = errno;
 	struct exchange x = {l};
@@ -193,6 +202,7 @@ static long long now(void) {
 	return t.tv_sec * 1000000000LL + t.tv_nsec;
 }
 
+// state_of returns "T" within a transaction block, "C" outside of one while a cursor is open, and otherwise "I" (idle).
 static const char *state_of(const struct library *sqlite, sqlite3 *db) {
 	if (!sqlite->get_autocommit(db)) return "T";
 	for (sqlite3_stmt *other = NULL; (other = sqlite->next_stmt(db, other));)
@@ -210,6 +220,7 @@ static void report(struct session *s, struct link *l, const char *fields[FIELDS]
 	if (*fields[1] == 'I') release_link(l);
 }
 
+// end reports the result of a statement to the host, and frees the statement.
 static void end(struct statement *s, bool has_failed) {
 	struct statement **at = &statements;
 	while (*at != s) at = &(*at)->next;
@@ -229,7 +240,7 @@ static struct statement *statement_of(sqlite3_stmt *handle) {
 	return handle ? s : NULL;
 }
 
-// announce returns when the statement may run.
+// announce sends a statement to the host, and returns when the statement may run.
 static struct statement *announce(const struct library *sqlite, struct session *session, const char *sql,
                                   const char *flag) {
 	struct statement *s = statements;
@@ -245,7 +256,8 @@ static struct statement *announce(const struct library *sqlite, struct session *
 	return statements = s;
 }
 
-// note_row reads copies of the values, because SQLite converts a value that is read as text.
+// note_row counts a row of a result, and keeps the text of the first rows. It reads copies of the values, because
+// SQLite converts a value that is read as text.
 static void note_row(struct statement *s) {
 	if (++s->count > SHOWN_ROWS) return;
 	char *row = s->rows + strlen(s->rows);
@@ -400,6 +412,8 @@ int sqlite3_prepare_v3(sqlite3 *db, const char *sql, int size, unsigned flags, s
 // request would seldom have another request between them. A thread therefore pauses after each transaction, when it has
 // released both the lock of the file and the mutex that SQLite holds around that lock.
 
+// PENDING_BYTE and the read marks are offsets that SQLite locks to begin a read: in the database file, and in the index
+// of its write-ahead log (WAL).
 enum { PENDING_BYTE = 1 << 30, FIRST_READ_MARK = 123, LAST_READ_MARK = 127, PAUSE_NS = 2000000 };
 
 static THREAD_LOCAL enum { UNLOCKED, LOCKED, RELEASED } transaction;
@@ -407,7 +421,7 @@ static THREAD_LOCAL enum { UNLOCKED, LOCKED, RELEASED } transaction;
 static void note_lock(const struct flock *lock) {
 	bool is_read_mark = lock->l_len == 1 && lock->l_start >= FIRST_READ_MARK && lock->l_start <= LAST_READ_MARK;
 	if (lock->l_type == F_RDLCK && (is_read_mark || lock->l_start == PENDING_BYTE)) transaction = LOCKED;
-	// SQLite only updates a read mark of its WAL index.
+	// A write lock on a read mark is no transaction: SQLite only updates that mark.
 	if (lock->l_type == F_WRLCK && is_read_mark) transaction = UNLOCKED;
 	if (lock->l_type == F_UNLCK && transaction == LOCKED && (is_read_mark || !lock->l_len)) transaction = RELEASED;
 }
@@ -436,8 +450,8 @@ int pthread_mutex_unlock(pthread_mutex_t *mutex) {
 	return result;
 }
 
-// PHP loads its extensions so that they would bypass the functions above. This must be a tail call, because dlopen
-// searches the folders of its caller.
+// PHP loads its extensions with RTLD_DEEPBIND, so they would bypass the functions above. The call of the real dlopen
+// must be a tail call, because dlopen searches the folders of its caller.
 void *dlopen(const char *file, int flags) {
 	static void *(*real)(const char *, int);
 	if (!real) real = dlsym(RTLD_NEXT, "dlopen");

@@ -12,7 +12,7 @@
 const char machine_name[] = "x86_64", loader_name[] = "ld-linux-x86-64.so.2";
 const uint32_t audit_architecture = AUDIT_ARCH_X86_64;
 
-// The code of the gate. Unwinders recognize the return from a signal by exactly these bytes.
+// The code of the gate. Stack unwinders recognize the return from a signal handler by the exact bytes of gate_restorer.
 __asm__(".pushsection .rodata\n"
         "gate_code: syscall; ret\n"
         "gate_restorer: movq $15, %rax; syscall\n"
@@ -25,7 +25,8 @@ static void *in_gate(const char *label) { return (char *)GATE + ((uintptr_t)labe
 
 void *signal_restorer(void) { return in_gate(gate_restorer); }
 
-// kernel moves its arguments to the registers of a system call. The gate returns to its caller.
+// The function kernel makes a real system call: it moves its arguments to the registers of a system call, and jumps to
+// the gate, which returns to the caller of kernel.
 __asm__(".text\n.globl kernel\n.hidden kernel\n"
         "kernel: movq %rdi, %rax; movq %rsi, %rdi; movq %rdx, %rsi; movq %rcx, %rdx; movq %r8, %r10; movq %r9, %r8\n"
         " movq 8(%rsp), %r9; movabsq $0x555555400000, %r11; jmp *%r11\n");
@@ -41,6 +42,7 @@ static long call_here(long number, long a, long b, long c, long d, long e) {
 	return number;
 }
 
+// make_caught_call makes a system call that this library intercepts, because it does not come from the gate.
 void make_caught_call(long number) { call_here(number, 0, 0, 0, 0, 0); }
 
 bool open_gate(void) {
@@ -64,7 +66,8 @@ static void on_call(int signal, siginfo_t *info, void *context) {
 	r[REG_RAX] = result == RESTART ? c.number : result;
 }
 
-// Threads and processes do not inherit this setting.
+// catch_calls turns on syscall user dispatch, so that each system call from outside of the gate raises SIGSYS. New
+// threads and processes do not inherit this setting.
 void catch_calls(void) {
 	enum { SET_DISPATCH = 59, ON = 1 };
 	if (KERNEL(prctl, SET_DISPATCH, ON, GATE, GATE_SIZE, 0)) give_up(NO_DISPATCH);
@@ -108,7 +111,8 @@ long clone_thread(const struct call *c, long flags, struct thread_start start) {
 	return KERNEL(clone, flags, &b->entry, 0, 0, c->a[4]);
 }
 
-// end_turn_and_exit does not touch the stack after the turn, because the task that joins the thread may free the stack.
+// end_turn_and_exit tells the host that this thread has stopped running, and ends the thread. It does not touch the
+// stack in between, because the thread that joins it may already run, and free the stack.
 void end_turn_and_exit(void) {
 	void *code = in_gate(gate_exit);
 	__asm__ volatile("jmp *%4" : : "a"(SYS_write), "D"(OWN(TURN_FD)), "S"(""), "d"(1), "r"(code) : "memory");
@@ -164,7 +168,8 @@ void catch_instructions(bool on) {
 	if (KERNEL(arch_prctl, ARCH_SET_CPUID, !on) && on) world->lacks |= NO_CPUID_FAULT;
 }
 
-// emulate_cpuid hides the instructions for random numbers and transactions, and on which processor the thread runs.
+// emulate_cpuid hides the instructions for random numbers and transactional memory, and the ID of the CPU on which the
+// thread runs.
 static void emulate_cpuid(greg_t *r) {
 	enum { FEATURES = 1, MORE_FEATURES = 7, TOPOLOGY = 0xb, MORE_TOPOLOGY = 0x1f, WITHOUT_APIC_ID = 0xffffff };
 	unsigned leaf = r[REG_RAX], part = r[REG_RCX], a, b, c, d;
@@ -193,7 +198,8 @@ static void emulate_rdtsc(greg_t *r) {
 	r[REG_RDX] = cycles >> 32;
 }
 
-// emulate_instruction reports whether a fault comes from an instruction that catch_instructions has turned off.
+// emulate_instruction emulates the faulting instruction if catch_instructions has turned it off, and reports whether it
+// has done so.
 bool emulate_instruction(const siginfo_t *info, ucontext_t *context) {
 	enum { TWO_BYTES = 0x0f, CPUID = 0xa2, RDTSC = 0x31, GROUP_7 = 0x01, RDTSCP = 0xf9 };
 	greg_t *r = context->uc_mcontext.gregs;

@@ -138,7 +138,7 @@ long clone_thread(const struct call *c, long flags, struct thread_start start) {
 	b->context = *c->context;
 	b->context.uc_mcontext.regs[0] = 0;
 	b->context.uc_mcontext.sp = c->a[1];
-	// Only the first record is needed. Later records may point to the stack of the parent.
+	// Of the records in __reserved, keep only the first (FP/SIMD). Later ones may point to the stack of the parent.
 	memset(b->context.uc_mcontext.__reserved + sizeof(struct fpsimd_context), 0, 16);
 	b->context.uc_stack = (stack_t){.ss_flags = SS_DISABLE};
 	b->start = start;

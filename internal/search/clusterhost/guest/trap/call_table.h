@@ -1,9 +1,10 @@
-// The table of system calls. calls.c expands it, and calls.h declares what it uses.
+// The table of the system calls that are simulated for a guest. calls.c expands it, and calls.h declares what it uses.
 //
 // CALL(name, result) gives the result of a call as an expression, with an error as a negative number. In the
-// expression, c is the call, A(n) is argument n as a number, and P(n) is argument n as a pointer. DELAYED(name, class,
-// result) is a call before which the search may delay a task. A call without a row fails with ENOSYS, and the search
-// prints its name.
+// expression, c is the call, A(n) is argument n as a number, P(n) as a pointer, and FD(n) as a descriptor. pass(c)
+// makes the call in the real kernel. ONE_PART is an iovec of the arguments 1 and 2. ON_SOCKET(a, b) is a for a
+// simulated socket, named s, and b for a unix socket. DELAYED(name, class, result) is a call before which the search
+// may delay a task (a thread of the guest). A call without a row fails with ENOSYS, and the search prints its name.
 
 // ---- Reading and writing. A descriptor that may block is a pipe or a socket.
 DELAYED(read, READS, read_parts(c, ONE_PART, 1))

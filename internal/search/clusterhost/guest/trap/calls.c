@@ -10,19 +10,20 @@
 
 // ---- Macros for the rows of the table
 
-#define A(n) c->a[n]
-#define P(n) ((void *)A(n))
+#define A(n) c->a[n] // argument n of the call c, as a number
+#define P(n) ((void *)A(n)) // argument n, as a pointer
 #define FD(n) ((int)A(n) < 0 ? -1 : A(n)) // for calls that do not know AT_FDCWD
-#define ONE_PART (&(struct iovec){P(1), A(2)})
+#define ONE_PART (&(struct iovec){P(1), A(2)}) // the buffer of read or write, as an array of one iovec
 
-// ON_SOCKET selects the first result for a simulated socket, which that expression calls s, and the second result for a
-// unix socket.
+// ON_SOCKET evaluates simulated if argument 0 is a simulated socket, which is then in the variable s. It evaluates
+// of_kernel for a unix socket, which the real kernel serves.
 #define ON_SOCKET(simulated, of_kernel) \
 	({ \
 		struct socket *s = socket_of(A(0)); \
 		s ? (simulated) : check_socket(A(0)) ?: (of_kernel); \
 	})
 
+// These functions describe the file that a call acts on. text is the address of its path.
 static struct target by_name(long text) { return (struct target){AT_FDCWD, (char *)text, 0}; }
 static struct target by_link(long text) { return (struct target){AT_FDCWD, (char *)text, AT_SYMLINK_NOFOLLOW}; }
 static struct target by_descriptor(int fd) { return (struct target){fd < 0 ? -1 : fd, "", AT_EMPTY_PATH}; }
@@ -54,7 +55,7 @@ long refuse_call(int error, const char *what, long first, long second) {
 	return -error;
 }
 
-// The host writes this file from the headers of the compiler.
+// The host generates call_names.h from the compiler's headers.
 static const char call_names[][32] = {
 #include "call_names.h"
 };

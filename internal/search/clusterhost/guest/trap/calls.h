@@ -1,4 +1,4 @@
-// The handlers that call_table.h names, unless another header declares them.
+// The handlers of a guest's system calls. call_table.h maps calls to handlers; some are declared in other headers.
 #ifndef WINDTUNNEL_CALLS_H
 #define WINDTUNNEL_CALLS_H
 
@@ -17,15 +17,16 @@ struct tms;
 struct utimbuf;
 struct utsname;
 
-enum { AT_POSITION = -1 }; // in place of an offset in a file
+enum { AT_POSITION = -1 }; // passed as an offset, it means the file's current position
 
-// A target is what a call is about, as the arguments of fstatat name it.
+// A target is the file that a call acts on, in the form of fstatat's arguments: a folder's descriptor, a path, flags.
 struct target {
 	int base;
 	const char *text;
 	int flags;
 };
 
+// A waiter blocks until descriptors are ready, as poll does. mask is the signal mask during the wait, or NULL.
 typedef long waiter(struct call *c, int64_t deadline, const uint64_t *mask);
 
 // clock.c
@@ -43,8 +44,8 @@ long change_owner(struct target t, int user, int group);
 long change_time(struct target t, const struct timespec given[2]);
 long change_time_in_microseconds(struct target t, const struct timeval given[2]);
 long change_time_in_seconds(struct target t, const struct utimbuf *given);
-long change_extended(struct target t, const long *a, bool sets);
-long read_extended(struct target t, const long *a, bool lists);
+long change_extended(struct target t, const long *a, bool sets); // setxattr and removexattr; a has the arguments
+long read_extended(struct target t, const long *a, bool lists); // getxattr and listxattr
 
 // file_data.c
 long read_file(struct call *c, const struct iovec *parts, int count);
@@ -80,7 +81,7 @@ long get_segment(key_t key, size_t size, int flags);
 long control_segment(int id, int command, struct shmid_ds *status);
 long attach_segment(int id, long address);
 long advise_memory(struct call *c);
-long get_residence(struct call *c);
+long get_residence(struct call *c); // mincore
 
 // pipes.c
 long bind_unix(int fd, const void *address, socklen_t size);
@@ -142,8 +143,8 @@ long create_timer_descriptor(int clock, int flags);
 long set_timer_descriptor(int fd, int flags, const struct itimerspec *wanted, struct itimerspec *old);
 
 // user.c
-long put_ids(const long *places, int count);
-long keep_ids(const long *ids, int count);
+long put_ids(const long *places, int count); // stores the guest's user ID at each address, as getresuid does
+long keep_ids(const long *ids, int count); // setuid and the like; succeeds only if no ID would change
 
 #pragma GCC visibility pop
 #endif

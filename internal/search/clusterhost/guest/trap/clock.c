@@ -7,8 +7,9 @@
 #include <sys/time.h>
 #include <sys/times.h>
 
-unsigned clock_reads;
+unsigned clock_reads; // the number of clock readings since the latest system call
 
+// skew_of returns by how many ns a clock is ahead of the virtual time. Only the node's wall clocks can be wrong.
 static int64_t skew_of(int clock) {
 	return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI ? world->skew : 0;
 }
@@ -64,7 +65,8 @@ long get_cpu(unsigned *cpu, unsigned *node) {
 // get_nothing makes glibc use the system call instead of the vDSO.
 static long get_nothing(void) { return -ENOSYS; }
 
-// patch_vdso makes the functions of the kernel that need no system call jump to ours; see vdso(7).
+// patch_vdso redirects the functions of the vDSO, which read the real clock without a system call, to the functions in
+// this file; see vdso(7).
 void patch_vdso(void) {
 	static const struct {
 		const char *name;
@@ -110,6 +112,7 @@ long sleep_on(struct call *c, int clock, int flags, const struct timespec *t, st
 	return sleep_until(c, after(nanoseconds(t)), left);
 }
 
+// get_ticks implements times(2).
 long get_ticks(struct tms *used) {
 	enum { TICKS_PER_SECOND = 100 };
 	if (used) *used = (struct tms){0};

@@ -1,4 +1,5 @@
-// What the kernel enforces behind the library, for all processes of a guest and whatever they execute.
+// What the kernel enforces for all processes of a guest and whatever they execute, in case they get around the library
+// of this folder, which intercepts their system calls.
 //
 // A seccomp filter allows only unix sockets. Outside of the gate, the page from which the library makes its system
 // calls, it allows only what the dynamic loader needs. Landlock allows changes only within the folders of the node.
@@ -33,7 +34,7 @@ struct filter {
 
 enum { ALLOW = SECCOMP_RET_ALLOW, DENY = SECCOMP_RET_ERRNO | EPERM };
 
-// These are offsets of the low halves of fields.
+// FIELD is the offset of the low 32 bits of a field of seccomp_data.
 #define FIELD(name) offsetof(struct seccomp_data, name)
 
 static void load(struct filter *f, unsigned offset) {
@@ -69,7 +70,8 @@ static uintptr_t fixed_loader(void) {
 	return personality & ADDR_NO_RANDOMIZE ? getauxval(AT_BASE) : 0;
 }
 
-// keep_loader_in_place is called before execve.
+// keep_loader_in_place is called before execve. It lowers the stack limit to MAX_STACK, so that the next program has
+// the dynamic loader at the address that the filter expects.
 void keep_loader_in_place(void) {
 	struct rlimit stack;
 	if (HAS_DISPATCH || KERNEL(prlimit64, 0, RLIMIT_STACK, NULL, &stack) || stack.rlim_cur <= MAX_STACK) return;
@@ -77,8 +79,9 @@ void keep_loader_in_place(void) {
 	KERNEL(prlimit64, 0, RLIMIT_STACK, &stack, NULL);
 }
 
-// trap_calls stands in for syscall user dispatch. The rules that follow it apply only to the loader, which is the
-// highest mapping. If its address varies, they apply to all code, and trap what they do not allow.
+// trap_calls makes the filter trap system calls on a system without syscall user dispatch. The rules that follow it
+// apply only to the loader, which is the highest mapping. If the loader's address varies, they apply to all code, and
+// trap what they do not allow.
 static void trap_calls(struct filter *f) {
 	uintptr_t loader = fixed_loader();
 	f->refusal = SECCOMP_RET_TRAP;
@@ -88,9 +91,9 @@ static void trap_calls(struct filter *f) {
 	load(f, FIELD(instruction_pointer));
 	unsigned jump = f->length++;
 	load(f, FIELD(nr));
-	decide_by_argument(f, SYS_mmap, 3, BPF_JSET, MAP_ANONYMOUS, true); // These two open the gate.
+	decide_by_argument(f, SYS_mmap, 3, BPF_JSET, MAP_ANONYMOUS, true); // These two calls set up the gate's page.
 	decide_by_argument(f, SYS_mprotect, 0, BPF_JEQ, (uint32_t)GATE, true);
-	decide_by_argument(f, SYS_prlimit64, 0, BPF_JEQ, 0, true); // libc may make these two before that.
+	decide_by_argument(f, SYS_prlimit64, 0, BPF_JEQ, 0, true); // libc may make these two calls even earlier.
 	decide_by_argument(f, SYS_getrandom, 1, BPF_JEQ, sizeof(long), true);
 	decide(f, f->refusal);
 	f->code[jump] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, (uint32_t)loader, f->length - jump - 1, 0);
@@ -103,7 +106,7 @@ static void install_filter(void) {
 	f.code[f.length++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, audit_architecture, 1, 0);
 	decide(&f, DENY);
 
-	enum { IN_GATE = 1 + 5 + 1 };
+	enum { IN_GATE = 1 + 5 + 1 }; // the number of instructions that judge a call from the gate
 	load(&f, FIELD(instruction_pointer) + sizeof(uint32_t));
 	only_if(&f, BPF_JEQ, GATE >> 32, 3 + IN_GATE);
 	load(&f, FIELD(instruction_pointer));

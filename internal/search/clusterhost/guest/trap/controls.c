@@ -1,10 +1,12 @@
-// fcntl and ioctl. Only requests that neither wait nor show the real machine reach the kernel.
+// This file handles a guest's calls of fcntl and ioctl. Only requests that neither wait nor reveal the real machine are
+// passed to the kernel.
 #include "trap.h"
 
 #include <linux/fs.h>
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 
+// set_owner handles F_SETOWN. id is a simulated process ID, which the kernel needs as a real ID.
 static long set_owner(int fd, int id) {
 	if (id < 0) return refuse_call(EINVAL, "fcntl F_SETOWN for a process group", -1, -1);
 	if (id == 0) return KERNEL(fcntl, fd, F_SETOWN, 0);
@@ -14,17 +16,18 @@ static long set_owner(int fd, int id) {
 	return -ESRCH;
 }
 
-// set_async passes a call that may turn on O_ASYNC.
+// set_async passes a call that may turn on O_ASYNC to the kernel, unless it is for a simulated socket.
 static long set_async(struct call *c, bool on) {
 	if (on && socket_of(c->a[0])) return refuse_call(EINVAL, "O_ASYNC on a network socket", -1, -1);
 	if (on) world->network.uses_sigio = true;
 	return pass(c);
 }
 
+// control_descriptor handles fcntl.
 long control_descriptor(struct call *c) {
 	int fd = c->a[0], command = c->a[1];
 	long owner;
-	if (is_own(fd)) return -EBADF; // Some programs set FD_CLOEXEC for all numbers.
+	if (is_own(fd)) return -EBADF; // Hide this library's descriptors: some programs set FD_CLOEXEC on every number.
 	switch (command) {
 	case F_DUPFD:
 	case F_DUPFD_CLOEXEC:
@@ -59,6 +62,7 @@ long control_descriptor(struct call *c) {
 	return refuse_call(EINVAL, "fcntl", command, -1);
 }
 
+// control_socket handles an ioctl on a simulated socket. It returns NOT_MINE if it does not know the request.
 static long control_socket(const struct socket *s, unsigned request, int *result) {
 	switch (request) {
 	case FIONREAD:
@@ -74,6 +78,7 @@ static long control_socket(const struct socket *s, unsigned request, int *result
 	return NOT_MINE;
 }
 
+// control_device handles ioctl.
 long control_device(struct call *c) {
 	unsigned request = c->a[1];
 	int *argument = (int *)c->a[2];

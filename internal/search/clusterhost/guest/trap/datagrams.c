@@ -76,7 +76,7 @@ static long find_destination(const struct socket *s, const struct msghdr *messag
 	if (message->msg_name && message->msg_namelen)
 		return read_address(s, message->msg_name, message->msg_namelen, into) ?: into->port ? 0 : -EINVAL;
 	if (s->state == CONNECTED) *into = s->peer;
-	return 0; // without a port, the host binds the socket and fails, as Linux does
+	return 0; // If there is no destination, the host still binds the socket and then fails the send, as Linux does.
 }
 
 static long send_datagram(struct socket *s, struct transfer *t) {

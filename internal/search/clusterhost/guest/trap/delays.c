@@ -1,18 +1,21 @@
-// Computing takes no virtual time, so nothing would happen between two calls of a task. Therefore the search may delay
-// a task before a call. The task asks the host, which responds by setting the task's deadline.
+// Computing takes no virtual time, so nothing would happen between two system calls of a task (a thread or process of
+// the guest). Therefore the search may delay a task before a call. The task asks the host, which responds by setting
+// the task's deadline.
 #include "trap.h"
 
 #include <dlfcn.h>
 #include <pthread.h>
 
-struct socket *served;
+struct socket *served; // the accepted connection from which this process has read last
 
+// ask_host yields to the host, and then sleeps until the deadline that the host has set.
 static void ask_host(void) {
 	park(NEVER, AWAITS_NOTHING);
 	for (int64_t end = self->deadline; world->now < end;) park(end, AWAITS_NOTHING);
 }
 
-// await_commit is called before each write to the log of PostgreSQL, after which a commit becomes visible.
+// await_commit is called before each write to the log of PostgreSQL, after which a commit becomes visible. It lets
+// the host delay the commit of the served connection, if the host has asked for that.
 void await_commit(void) {
 	if (!served || !served->reports_commit) return;
 	served->reports_commit = false;
@@ -20,6 +23,7 @@ void await_commit(void) {
 	ask_host();
 }
 
+// has_company reports whether the guest has another task.
 static bool has_company(void) {
 	EACH_TASK(t) {
 		if (t != self) return true;

@@ -1,5 +1,5 @@
-// What this process knows of its descriptors. fork copies the table. After execve, and for a descriptor that has come
-// over a unix socket, the first use fills in the entry.
+// What this library, which is loaded into each process of a guest, knows of the process's file descriptors. fork copies
+// the table. After execve, and for a descriptor that has come over a unix socket, the first use fills in the entry.
 #include "trap.h"
 
 #include <linux/close_range.h>
@@ -26,7 +26,8 @@ static void identify(int fd) {
 	else set_kind(fd, S_ISFIFO(status.st_mode) || is_anonymous ? PIPE : PLAIN);
 }
 
-// descriptor returns an entry of the kind UNKNOWN for a descriptor that is not open, or is the library's.
+// descriptor returns the entry of a descriptor. Its kind is UNKNOWN if the descriptor is not open, or if it is one that
+// the library uses itself (is_own).
 struct descriptor *descriptor(long number) {
 	static struct descriptor none;
 	int fd = number;
@@ -97,6 +98,7 @@ static bool forget(int fd) {
 	return false;
 }
 
+// flush_closes tells the simulation at once that sockets were closed.
 void flush_closes(void) { submit(NULL, (struct request){.kind = REQUEST_FLUSH}); }
 
 long close_descriptor(int fd) {

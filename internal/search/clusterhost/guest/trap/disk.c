@@ -1,5 +1,5 @@
-// The memory that the disk shares with the host: the records of the guest's changes, and the faults that the host has
-// set.
+// The memory that a guest's simulated disk shares with the host: the records of the guest's changes, and the faults
+// that the host has set.
 #include "disk.h"
 
 #include <poll.h>
@@ -20,6 +20,7 @@ void start_disk(void) {
 
 const char *disk_root(void) { return disk ? disk->root : NULL; }
 
+// note_file_event wakes the tasks that may wait for an inotify event, if the guest watches files.
 void note_file_event(void) {
 	if (guest_disk->is_watched) note_kernel_change();
 }
@@ -34,8 +35,8 @@ void await_host(void) {
 	while (KERNEL(read, answer.fd, &signal, 1) == -EAGAIN) KERNEL(ppoll, &answer, 1, NULL, NULL);
 }
 
-// record adds a record for the host. It gets the number of the current operation, unless r already has a number. r.data
-// is the size of the data.
+// record appends r to the records for the host, followed by two names and data. r.data is the size of the data. Unless
+// r has a number already, it gets the number of the current operation.
 void record(struct record r, const char *name, const char *second, const void *data) {
 	note_file_event();
 	if (guest_disk->unrecorded) return;
@@ -66,6 +67,7 @@ static void lose_power(void) {
 	KERNEL(kill, 0, SIGKILL);
 }
 
+// describe_operation stores, for the report, which operation the power cut has hit. fd may be FIRST_PATH or NO_FILE.
 static void describe_operation(const char *what, int fd) {
 	enum layer layer;
 	const char *name = fd == FIRST_PATH ? name_of(&first_path) : "";

@@ -1,8 +1,10 @@
-// Declarations that the file-handling parts of the library share.
+// Declarations that the file-handling parts of this library share. The library is preloaded into a guest,
+// and handles its system calls.
 //
 // Files are real. The files of the disk are below a folder that the guest sees as its root. Each change is recorded, as
 // in the runtime of a Go node, and package nodedisk works out from the records what a power cut loses. Nothing is ever
-// really synced. Files that the disk lacks are read from the layers below it: the folder of the test, and the machine.
+// really synced. Files that the disk lacks are read from the layers below it: the folder of the test, and the real
+// machine's file system.
 //
 // Only one task runs at a time, so large buffers are static. Their content is invalid after a task has parked.
 #ifndef WINDTUNNEL_DISK_H
@@ -14,7 +16,7 @@
 
 #pragma GCC visibility push(hidden)
 
-#define WHOLE_FILE (1ULL << 62) // the length in a record
+#define WHOLE_FILE (1ULL << 62) // as the length in a record: all of the file
 
 // disk.c
 extern struct disk *disk;
@@ -23,7 +25,8 @@ static inline int64_t wall_time(void) { return world->now + world->skew; }
 void record(struct record r, const char *name, const char *second, const void *data);
 void record_from_file(const struct shown_file *file, int fd, uint64_t offset, uint64_t length);
 void await_host(void);
-// Special descriptors. FIRST_PATH is also the fd of a path that names no descriptor.
+// Values of begin_operation's fd that are not descriptors: the operation is on first_path, or on no file.
+// FIRST_PATH is also the fd of a path that names no descriptor.
 enum { FIRST_PATH = -1, NO_FILE = -2 };
 uint64_t begin_operation(const char *what, int fd);
 void check_power(uint64_t operation);
@@ -38,7 +41,7 @@ enum layer {
 	IN_DISK,
 	IN_TEST,
 	IN_MACHINE,
-	IN_LIBRARY,    // a virtual file
+	IN_LIBRARY,    // a file whose content this library makes up, such as /etc/passwd
 	IN_DESCRIPTOR, // open, but not on the disk: the output, a pipe, a file in memory
 };
 
@@ -92,10 +95,11 @@ long open_in_library(const char *name, int flags);
 long prepare_folder(struct path *p);
 long copy_to_disk(struct path *p);
 mode_t covered_type(struct path *p);
+// A whiteout marks a name as removed, so that the file of that name in a lower layer stays hidden.
 void add_whiteout(const char *name);
 bool has_whiteout(const char *folder, const char *name);
 
-// file_status.c
+// file_status.c. A shown_file, also called an entry, has the inode number and the times that the guest sees.
 struct shown_file *find_entry(uint64_t device, uint64_t inode);
 struct shown_file *make_entry(uint64_t device, uint64_t inode, bool has_name);
 struct shown_file *shown_file(uint64_t device, uint64_t inode, bool has_name);
@@ -110,6 +114,7 @@ long get_file_system(long error, void *into);
 long check_access(int base, const char *text, int mode, int flags);
 
 // file_open.c
+// Flags of open (O_DSYNC, O_SYNC, O_DIRECT) that this library emulates, and does not pass to the kernel.
 enum { EMULATES_DSYNC = 1, EMULATES_SYNC = 2, EMULATES_DIRECT = 4 };
 struct open_file *file_of(int fd);
 static inline bool is_disk_file(const struct open_file *f) { return f->layer == IN_DISK && f->is_regular; }
@@ -139,7 +144,7 @@ void set_emulated(int fd, int flags);
 long lock_file(struct call *c);
 
 // user.c
-long open_accounts(const char *name, int flags); // NOT_MINE unless name is /etc/passwd or /etc/group
+long open_accounts(const char *name, int flags); // opens /etc/passwd or /etc/group; else returns NOT_MINE
 
 #pragma GCC visibility pop
 #endif

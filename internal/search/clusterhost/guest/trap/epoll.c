@@ -1,5 +1,6 @@
-// epoll. An instance is a real instance of the kernel, and watches the kernel's descriptors. Its interests in simulated
-// sockets are kept in the shared memory (world), where all processes that have inherited the instance find them.
+// epoll for a guest. An instance is a real instance of the kernel, and watches the kernel's descriptors. Its interests
+// (registrations) in simulated sockets are kept in the shared memory (world), where all processes that have inherited
+// the instance find them.
 #include "trap.h"
 
 #include <sys/epoll.h>
@@ -39,6 +40,7 @@ static struct socket *watched_socket(const struct interest *i) {
 	return i->epoll && s->serial == i->serial ? s : NULL;
 }
 
+// edges_of counts the changes of a socket that concern an interest. With EPOLLET, a report needs a new count.
 static uint32_t edges_of(const struct interest *i, const struct socket *s) {
 	uint32_t sum = s->edges[STATE_EDGE];
 	if (i->events & (EPOLLIN | EPOLLRDNORM)) sum += s->edges[INPUT_EDGE];
@@ -46,6 +48,7 @@ static uint32_t edges_of(const struct interest *i, const struct socket *s) {
 	return sum;
 }
 
+// due_events returns the events to report for an interest, or 0 if it belongs to another instance.
 static uint32_t due_events(struct interest *i, uint32_t epoll) {
 	struct socket *s = i->epoll == epoll ? watched_socket(i) : NULL;
 	if (!s || (i->events & EPOLLET && i->reported == edges_of(i, s))) return 0;

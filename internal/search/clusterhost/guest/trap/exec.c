@@ -1,17 +1,19 @@
-// Executing another program, which must load this library, too.
+// The system call execve in a guest. The new program must preload this library too, so that its system calls are also
+// intercepted. KERNEL makes a real system call, which is not intercepted.
 #include "trap.h"
 
 #include <elf.h>
 #include <sys/mman.h>
 
-// Linux has the same limits for the first line of a script, and for scripts that are interpreters.
+// The maximum length of the first line of a script, and the maximum depth of scripts whose interpreter is another
+// script. Linux has the same limits.
 enum { MAX_LINE = 256, MAX_SCRIPTS = 4 };
 
 // The buffers that an execve needs. They are too large for the stack of a thread.
 struct execution {
-	size_t size;
+	size_t size; // of this memory mapping, in bytes
 	char path[PATH_MAX]; // on the real machine
-	char lines[MAX_SCRIPTS + 1][MAX_LINE];
+	char lines[MAX_SCRIPTS + 1][MAX_LINE]; // the beginning of each file that resolve reads
 	char **arguments, **variables;
 	char *room[]; // for the arguments and the environment
 };
@@ -55,8 +57,8 @@ static const char *insert_interpreter(struct execution *e, const char *script, c
 	return interpreter;
 }
 
-// loads_library reports whether a program uses the dynamic loader of glibc, and is not written in Go. Go's small stacks
-// have no room for a signal handler.
+// loads_library reports whether this library can be preloaded into a program: the program must use the dynamic loader
+// of glibc, and must not be written in Go. Go's small stacks have no room for a signal handler.
 static bool loads_library(int fd, const Elf64_Ehdr *head) {
 	bool has_loader = false;
 	for (int i = 0; head->e_ident[EI_CLASS] == ELFCLASS64 && i < head->e_phnum; i++) {
@@ -103,9 +105,9 @@ static long resolve(struct execution *e, const char *path) {
 static long replace_program(struct call *c, const struct execution *e) {
 	uint64_t all;
 	wake_descriptors(true); // execve closes some descriptors.
-	keep_only_alarm(true);
+	keep_only_alarm(true); // Of all timers, only the alarm survives execve.
 	keep_loader_in_place();
-	catch_instructions(false); // The dynamic loader uses these instructions.
+	catch_instructions(false); // The dynamic loader uses the instructions that are otherwise trapped, such as cpuid.
 	KERNEL(rt_sigprocmask, SIG_SETMASK, &MASK_OF(c), &all, sizeof all);
 	long error = KERNEL(execve, e->path, e->arguments, e->variables);
 	KERNEL(rt_sigprocmask, SIG_SETMASK, &all, NULL, sizeof all);

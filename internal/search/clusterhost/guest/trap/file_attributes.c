@@ -1,4 +1,6 @@
-// Calls that change the permissions, the owner, the time or the extended attributes of a file.
+// System calls that change the permissions, the owner, the time or the extended attributes of a guest's file. A file
+// that is not on the guest's simulated disk yet is first copied there (copy_to_disk). Changes are recorded, so that the
+// host can work out what a power cut loses. on_machine returns the real path of a file; see disk.h.
 #include "calls.h"
 
 #include <sys/time.h>
@@ -10,8 +12,8 @@ static long find(struct target t) { return find_target(&first_path, t.base, t.te
 // standard output.
 static bool is_kept(const struct path *p) { return p->layer != IN_DESCRIPTOR && !S_ISCHR(p->status.st_mode); }
 
-// The path of a descriptor is a link that has to be followed. Any other resolved path has no link, or means the link
-// itself.
+// follows reports whether a system call on the real path of p must follow a symbolic link. The path of a descriptor, in
+// /proc/self/fd, is such a link. Any other resolved path has no link, or means the link itself.
 static bool follows(const struct path *p) { return p->fd >= 0; }
 
 static void record_mode_and_time(struct path *p) {
@@ -33,6 +35,7 @@ long change_mode(struct target t, int mode) {
 	return end_change(error);
 }
 
+// change_owner implements chown. All files belong to GUEST_USER, so it accepts only a call that keeps this owner.
 long change_owner(struct target t, int user, int group) {
 	bool stays = (user == -1 || user == GUEST_USER) && (group == -1 || group == GUEST_USER);
 	long error = find(t) ?: stays ? 0 : -EPERM;

@@ -1,4 +1,6 @@
-// The flags of an open file, and locks. The kernel keeps the locks, but is never asked to wait for a lock.
+// The guest's fcntl and flock: the flags of an open file, and locks. The kernel keeps the locks, but is never asked to
+// wait for a lock. A file is on the node's own disk (IN_DISK), in the test's folder (IN_TEST), or elsewhere on the real
+// machine (IN_MACHINE). A file is copied to the disk when the guest changes it.
 #include "disk.h"
 
 #include <sys/file.h>
@@ -27,7 +29,7 @@ static long set_flags(int fd, int flags) {
 	if (error) return error;
 	set_emulated(fd, (emulated_flags(fd) & ~O_DIRECT) | (flags & O_DIRECT));
 	if (before.appends == !!(flags & O_APPEND)) return 0;
-	for (int other = 0; other < OWN_FDS; other++) // some may be duplicates
+	for (int other = 0; other < OWN_FDS; other++) // other descriptors may be duplicates of fd
 		if (descriptor(other)->file.shown == before.shown) descriptor(other)->file.is_examined = false;
 	return 0;
 }
@@ -51,6 +53,7 @@ static long check_markers(int fd, int kind) {
 	return lock.l_len ? -EAGAIN : refuse_call(ENOLCK, "flock of a file that a real process has locked", -1, -1);
 }
 
+// is_copy reports whether a file on the disk may have an original in a lower layer: it was copied, or is a folder.
 static bool is_copy(int fd) {
 	struct stat s;
 	return !KERNEL(fstat, fd, &s) && (S_ISDIR(s.st_mode) || make_entry(s.st_dev, s.st_ino, s.st_nlink > 0)->is_copy);
@@ -115,7 +118,7 @@ static long lock_range(struct call *c, int command, bool waits) {
 	return lock->l_type == F_WRLCK && file_of(c->a[0])->is_regular ? -EBADF : 0;
 }
 
-// find_lock names the owner of a lock by the ID that the guest has for it.
+// find_lock implements F_GETLK. It reports the owner of a lock by the process ID that the guest sees.
 static long find_lock(struct call *c) {
 	struct flock *lock = (struct flock *)c->a[2];
 	long error = pass(c);

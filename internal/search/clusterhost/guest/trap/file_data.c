@@ -1,4 +1,5 @@
-// Calls that read or change the content of a file.
+// A guest's system calls that read or change the content of a file. Each change is recorded for the host, which
+// simulates the disk. KERNEL and pass make a real system call.
 #include "calls.h"
 
 #include <linux/falloc.h>
@@ -34,7 +35,7 @@ long read_file(struct call *c, const struct iovec *parts, int count) {
 // A write, or a call that copies to a file.
 struct write {
 	int fd;
-	off_t offset; // or AT_POSITION
+	off_t offset; // or AT_POSITION, for the descriptor's current position
 	size_t size;
 	int flags; // of pwritev2
 };
@@ -72,6 +73,7 @@ static void finish_write(struct write w, off_t start, long written) {
 	record(r, "", "", NULL);
 }
 
+// record_data records the first left bytes of the buffers at part as written at offset.
 static void record_data(uint64_t inode, off_t offset, const struct iovec *part, size_t left) {
 	for (size_t at = 0; left > 0;) {
 		size_t size = part->iov_len - at;
@@ -100,7 +102,7 @@ long write_file(struct call *c, const struct iovec *parts, int count, off_t offs
 	struct write w = {.fd = c->a[0], .offset = offset, .flags = flags};
 	if (!is_disk_file(file_of(w.fd))) return print(c);
 	if (file_of(w.fd)->is_log) await_commit();
-	if (!file_of(w.fd)->is_writable || count < 0 || count > UIO_MAXIOV) return pass(c); // it fails
+	if (!file_of(w.fd)->is_writable || count < 0 || count > UIO_MAXIOV) return pass(c); // the call fails
 	for (int i = 0; i < count; i++) w.size += parts[i].iov_len;
 	begin_operation("a write to ", w.fd);
 	long written = fault_of(w) ?: pass(c);
@@ -121,7 +123,7 @@ long write_with_flags(struct call *c) {
 // copy_data handles a call by which the kernel copies from one file to another. The host reads the result.
 long copy_data(struct call *c, int from, int to, const off_t *offset, size_t size) {
 	struct write w = {.fd = to, .offset = offset ? *offset : AT_POSITION, .size = size};
-	if (!is_file(from) || !is_file(to)) return -EINVAL; // programs then read and write
+	if (!is_file(from) || !is_file(to)) return -EINVAL; // programs then fall back to read and write
 	if (!is_disk_file(file_of(to))) return print(c);
 	begin_operation("a write to ", to);
 	long copied = fault_of(w) ?: pass(c);

@@ -1,6 +1,6 @@
-// Listing a folder. The list has the names of all layers (see layers.c), in the order of their hashes, as on ext4 with
-// a fixed seed. The position of the descriptor is the hash of the latest name, so it stays valid while names are added
-// and removed.
+// Listing a folder. A guest sees the union of several layers: its disk, the folder of the test, and the real machine
+// (see layers.c). The list has the names of all layers in the order of their hashes, as on ext4 with a fixed seed. The
+// position of the descriptor is the hash of the latest name, so it stays valid while names are added and removed.
 #include "disk.h"
 
 #include <dirent.h>
@@ -16,7 +16,7 @@ static struct key {
 
 static struct dirent64 *entry_of(struct key k) { return (struct dirent64 *)(entries + k.offset); }
 
-// hash_of returns a number between the first position and END_OF_LIST.
+// hash_of returns the position of a name: 1 for ".", 2 for "..", and otherwise a number from 3 to END_OF_LIST - 1.
 static uint32_t hash_of(const char *name) {
 	if (!strcmp(name, ".") || !strcmp(name, "..")) return strlen(name);
 	uint32_t hash = 2166136261;
@@ -79,6 +79,7 @@ static void sort_keys(void) {
 	}
 }
 
+// collect fills keys with the entries after a position from all layers of a folder, in order.
 static long collect(struct path *p, uint32_t position) {
 	const char *name = name_of(p);
 	long error = 0;
@@ -119,7 +120,7 @@ static long put_entries(char *into, size_t size, uint32_t *position) {
 	return used;
 }
 
-// list_descriptors lists /proc/self/fd. It hides the library's descriptors, and the real inode numbers.
+// list_descriptors lists /proc/self/fd. It hides this preloaded library's descriptors, and the real inode numbers.
 static long list_descriptors(int fd, char *into, unsigned size) {
 	long listed, used = 0;
 	while (!used && (listed = KERNEL(getdents64, fd, into, size)) > 0) {

@@ -1,4 +1,5 @@
-// Calls that add, change, remove or read names.
+// The guest's system calls on directory entries. Its disk lies above two read-only layers: the test's folder, and the
+// real machine's files. record() logs each change, from which the host works out what a power cut loses; see disk.h.
 #include "disk.h"
 
 #include <stdio.h>
@@ -32,15 +33,14 @@ static void note_name_lost(const struct stat *status) {
 	shown_file_of(status)->is_removed = S_ISDIR(status->st_mode) || status->st_nlink == 1;
 }
 
-// find_new finds a name that is about to be added to the disk.
+// find_new resolves the path text, relative to the descriptor base, for a name that is about to be added to the disk.
 static long find_new(struct path *p, int base, const char *text) {
 	long error = find_path(p, base, text, KEEP_LINK);
 	if (error || p->layer != NO_LAYER) return error ?: -EEXIST;
 	return prepare_folder(p);
 }
 
-// find_old finds a name that is about to be removed. If the folder on the disk lacks the name, the kernel later returns
-// an error.
+// find_old resolves a name that is about to be removed. If the disk lacks the name, the kernel later returns an error.
 static long find_old(struct path *p, int base, const char *text) {
 	long error = find_path(p, base, text, KEEP_LINK);
 	if (error) return error;
@@ -151,7 +151,7 @@ long read_link(int base, const char *text, char *into, int size) {
 	target[length] = 0;
 	enum layer layer;
 	const char *shown = guest_name(target, &layer);
-	if (p->layer == IN_TEST && p->fd < 0 && leaves_root(name_of(p), target)) { // only the machine has the target
+	if (p->layer == IN_TEST && p->fd < 0 && leaves_root(name_of(p), target)) { // the target is outside of the layer
 		if (strlen(guest_disk->folders) + p->length + length >= PATH_MAX) return -ENAMETOOLONG;
 		strcpy(stpcpy(p->lower, guest_disk->folders), name_of(p));
 		strcpy(strrchr(p->lower, '/') + 1, target);

@@ -1,4 +1,6 @@
-// Opening files, and the working folder.
+// The guest's system calls that open files or concern its working folder. The guest sees a file system of layers: the
+// node's disk (IN_DISK) lies over the test's folder (IN_TEST) and the real machine's files (IN_MACHINE). A file of a
+// lower layer is copied to the disk before it is changed. This library also provides virtual files (IN_LIBRARY).
 #include "disk.h"
 
 #include <linux/openat2.h>
@@ -8,8 +10,9 @@
 // These flags are not passed to the kernel: nothing is really synced, and not all file systems have O_DIRECT.
 enum { EMULATED_FLAGS = O_SYNC | O_DSYNC | O_DIRECT };
 
+// a buffer for a path on the real machine
 static char real_text[PATH_MAX];
-static enum layer working_layer; // of the working folder, once that is known
+static enum layer working_layer; // the layer of the working folder, once that is known
 
 // file_of returns what is known of a descriptor. It asks the kernel at the first use, so it also knows inherited
 // descriptors.
@@ -38,6 +41,7 @@ struct open_file *file_of(int fd) {
 	return f;
 }
 
+// opened records the layer of a descriptor that was just opened. It returns fd, which may be an error.
 static long opened(long fd, enum layer layer) {
 	fd = set_kind(fd, layer == IN_DISK ? ON_DISK : PLAIN);
 	if (fd >= 0) descriptor(fd)->file.layer = layer;
@@ -57,8 +61,8 @@ static long open_directly(int base, const char *text, int flags) {
 	return opened(KERNEL(openat2, base, text, &how, sizeof how), IN_DISK);
 }
 
-// open_again opens the file that a descriptor has open. The output is duplicated instead, because the guest must not
-// truncate it.
+// open_again opens the file that a descriptor has open, for a path such as /dev/stdout. If that file is the guest's
+// output, the descriptor is duplicated instead, because the guest must not truncate the output.
 static long open_again(struct path *p, int flags) {
 	if (S_ISSOCK(p->status.st_mode)) return -ENXIO;
 	if (S_ISREG(p->status.st_mode) && p->status.st_nlink == 0) // a file in memory
@@ -80,11 +84,11 @@ static long await_other_end(struct call *c) {
 	return interruption(c, true);
 }
 
-// open_end opens the named pipe that a descriptor names, and waits for its other end in virtual time.
+// open_end opens a named pipe, and waits for its other end in virtual time. place is an O_PATH descriptor of the pipe.
 static long open_end(struct call *c, int place, int flags) {
 	long fd, error = 0;
 	do {
-		find_open(&first_path, place); // other tasks use the path meanwhile
+		find_open(&first_path, place); // resolve again: other tasks overwrite first_path while this task waits
 		fd = KERNEL(openat, AT_FDCWD, first_path.lower, (flags & ~(O_CREAT | O_NOFOLLOW)) | O_NONBLOCK);
 	} while (fd == -ENXIO && !(flags & O_NONBLOCK) && !(error = await_other_end(c)));
 	if (fd < 0) return error ?: fd;
@@ -127,6 +131,7 @@ static long open_on_disk(struct path *p, int flags, int mode) {
 	return end_change(fd);
 }
 
+// open_below opens a file that exists, but not on the node's disk.
 static long open_below(struct path *p, int flags, int mode) {
 	mode_t type = p->status.st_mode & S_IFMT;
 	bool writes = (flags & O_ACCMODE) != O_RDONLY || flags & O_TRUNC;
@@ -144,6 +149,7 @@ static long open_below(struct path *p, int flags, int mode) {
 	return fd;
 }
 
+// last_link_of returns how open treats a symbolic link at the end of the path.
 static enum last_link last_link_of(int flags) {
 	if (!(flags & O_CREAT)) return flags & O_NOFOLLOW ? FOLLOW_IF_SLASH : FOLLOW;
 	return flags & (O_NOFOLLOW | O_EXCL) ? KEEP_LINK : FOLLOW_UNLESS_SLASH;

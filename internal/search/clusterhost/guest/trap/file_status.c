@@ -1,4 +1,6 @@
-// What a guest learns about files. It is the same in each run, for each user, and on each file system.
+// What a guest learns about files from stat and similar calls. It is the same in each run, for each user, and on each
+// file system. A file's layer says where it really is: on the node's disk (IN_DISK), in the test's folder (IN_TEST),
+// installed on the real machine (IN_MACHINE), or made up by this library (IN_LIBRARY).
 #include "disk.h"
 
 #include <linux/magic.h>
@@ -28,7 +30,7 @@ struct shown_file *find_entry(uint64_t device, uint64_t inode) {
 	return NULL;
 }
 
-// make_entry returns the entry of a file, which may have no number yet.
+// make_entry returns the entry of a file, and adds one if there is none. The entry may have no inode number yet.
 struct shown_file *make_entry(uint64_t device, uint64_t inode, bool has_name) {
 	struct shown_file *file = find_entry(device, inode);
 	if (file) return file->is_removed && has_name ? clear_entry(file) : file;
@@ -43,7 +45,8 @@ struct shown_file *make_entry(uint64_t device, uint64_t inode, bool has_name) {
 	return file;
 }
 
-// shown_file returns the entry of a file. Files are numbered in the order in which the guest meets them.
+// shown_file returns the entry of a file, with an inode number. Files are numbered in the order in which the guest
+// first uses them.
 struct shown_file *shown_file(uint64_t device, uint64_t inode, bool has_name) {
 	struct shown_file *file = make_entry(device, inode, has_name);
 	if (!file->number) file->number = FIRST_NUMBER + ++guest_disk->last_number;
@@ -74,9 +77,9 @@ void touch_status(const struct stat *status) {
 	make_entry(status->st_dev, status->st_ino, status->st_nlink > 0)->changed = wall_time();
 }
 
-// Installed files keep their times, by which Python and Java check their caches. The times in the test's folder are
-// hidden, because they would differ between its copies. On the disk, the host has set the time of each file that the
-// guest has not changed.
+// modified_time returns the modification time that the guest sees. Installed files keep their times, by which Python
+// and Java check their caches. The times in the test's folder are hidden, because they would differ between its copies.
+// On the disk, the host has set the time of each file that the guest has not changed.
 int64_t modified_time(const struct stat *status, enum layer layer) {
 	if (layer == IN_DISK && shown_file_of(status)->has_time) return shown_file_of(status)->modified;
 	bool has_own = layer == IN_DISK || (layer == IN_MACHINE && S_ISREG(status->st_mode) && status->st_size > 0);
@@ -181,6 +184,6 @@ long check_access(int base, const char *text, int mode, int flags) {
 	if (error || mode == F_OK || S_ISLNK(p->status.st_mode)) return error;
 	if (p->layer == IN_LIBRARY || p->layer == IN_DESCRIPTOR)
 		return mode & X_OK && !S_ISDIR(p->status.st_mode) ? -EACCES : 0;
-	if (p->layer != IN_DISK) mode &= ~W_OK; // the disk would get a copy
+	if (p->layer != IN_DISK) mode &= ~W_OK; // a write would go to a copy on the node's disk
 	return KERNEL(faccessat, AT_FDCWD, on_machine(p), mode);
 }

@@ -1,10 +1,12 @@
-// Syncs, and files that a guest changes through its memory. The host finds such changes by reading the file: when it is
-// synced, and when the power fails.
+// Syncs, and files that a guest changes through mapped memory. The host finds such changes by reading the file: when it
+// is synced, and when the power fails. A shown_file is the entry with the inode number and the times of a file as the
+// guest sees them.
 #include "calls.h"
 
 #include <sys/mman.h>
 
-// begin_sync is like begin_operation, for a sync.
+// begin_sync counts a sync as a moment at which the power may fail, and returns its number; see begin_operation in
+// disk.c.
 static uint64_t begin_sync(const char *what, int fd) {
 	if (disk->cut_sync == disk->syncs + 1) {
 		disk->cut_at = disk->operations + 1;
@@ -55,7 +57,7 @@ long sync_disk(void) {
 	return finish_sync(r);
 }
 
-// prepare_mapping precedes mmap. It notes a mapping that is or may become a way to change a file on the disk.
+// prepare_mapping is called before mmap. It notes a mapping that is or may become a way to change a file on the disk.
 long prepare_mapping(struct call *c) {
 	int protection = c->a[2], flags = c->a[3], fd = c->a[4];
 	if (flags & MAP_ANONYMOUS || !(flags & MAP_SHARED)) return 0;
@@ -65,20 +67,21 @@ long prepare_mapping(struct call *c) {
 	if (!is_disk_file(f) || !f->is_writable || KERNEL(fstat, fd, &status)) return 0;
 	if (protection & PROT_WRITE) touch(f->shown);
 	else f->shown->modified = modified_time(&status, IN_DISK);
-	f->shown->has_time = true; // the kernel gives it the real time at each first write to a page
+	f->shown->has_time = true; // keep the simulated time: the kernel sets the real time at the first write to a page
 	if (!f->shown->is_mapped) record((struct record){.kind = CHANGED, .file = f->shown->inode}, "", "", NULL);
 	f->shown->is_mapped = true;
 	guest_disk->has_maps = true;
 	return 0;
 }
 
-// A line of /proc/self/maps. The kernel's list is right after each munmap, mremap and fork.
+// A line of /proc/self/maps. Mappings are read from there because the kernel keeps that list correct through each
+// munmap, mremap and fork.
 struct mapping {
 	uint64_t start, end, offset, inode;
 	bool is_shared;
 };
 
-// take_number also skips the character that follows the number.
+// take_number parses a number, and advances text past it and past the character that follows it.
 static uint64_t take_number(const char **text, unsigned base) {
 	static const char digits[] = "0123456789abcdef";
 	uint64_t number = 0;

@@ -1,15 +1,16 @@
-// The files of a guest, and its user. trap.h includes this; disk.h has what the parts share among themselves.
+// Declarations for the files and the user ID that a guest sees. trap.h includes this header. disk.h has what only the
+// source files of the simulated disk share. "The machine" is the real computer on which the simulation runs.
 
 enum { GUEST_USER = 1000 }; // the user and the group that a guest sees, whoever runs it
 
-// What the library knows of a descriptor that is not a socket. It is all zero until something needs it.
+// What this library knows of a descriptor that is not a socket. It is all zero until something needs it.
 struct open_file {
-	struct shown_file *shown;
-	uint8_t layer;     // an enum layer
-	uint8_t emulated;  // the flags that the kernel was not given; see file_of
+	struct shown_file *shown; // the inode number and the times that the guest sees
+	uint8_t layer;     // an enum layer: where the file is, such as on the simulated disk
+	uint8_t emulated;  // the open flags that the kernel was not given, such as O_SYNC; see file_of
 	bool is_examined;  // the fields that follow are valid, and so are shown and emulated
 	bool is_regular, is_writable, appends;
-	bool is_log; // the file's path begins with world->commit_log
+	bool is_log; // the file is a database's commit log: its path begins with world->commit_log
 };
 
 void start_disk(void);
@@ -20,7 +21,7 @@ long control_file(struct call *c);
 // note_file_event wakes whoever waits for inotify. A change of a file may cause an event, and so may closing it.
 void note_file_event(void);
 
-// disk_root returns the folder of the machine that the guest takes for its root, or NULL. It is valid after start_disk.
+// disk_root returns the real folder that the guest sees as "/", or NULL. It is valid after start_disk.
 const char *disk_root(void);
 
 // real_path finds the path on the machine from which a path of the guest is read. It returns 0 or an error, negated.

@@ -9,7 +9,9 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-// A request carries the guest's initial descriptors, from 1 on, and then a descriptor of its working folder.
+// A request carries the guest's initial descriptors, from 1 on, and then a descriptor of its working folder. Among
+// them are the OWN_COUNT descriptors of this library (see trap.h), the first of which is WORLD_FD, the memory that is
+// shared with the host. Requests arrive on the socket REQUEST_FD.
 enum { MAX_RECEIVED = WORLD_FD + OWN_COUNT, REQUEST_FD = MAX_RECEIVED + 1 };
 
 // receive returns the number of descriptors of a request, or 0 if the host is gone. They get the lowest free numbers.
@@ -23,8 +25,8 @@ static int receive(void) {
 	return (((struct cmsghdr *)control)->cmsg_len - CMSG_LEN(0)) / sizeof(int);
 }
 
-// fork_sibling forks a process whose parent is the host. It repeats what glibc has told the kernel about the first
-// thread.
+// fork_sibling forks a process whose parent is the host. It registers the child's thread ID address and robust futex
+// list with the kernel, as glibc has done for the first thread of this process.
 static long fork_sibling(void) {
 	int *tid = NULL;
 	long robust_list = 0, size = 0;

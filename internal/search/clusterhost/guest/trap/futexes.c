@@ -1,4 +1,5 @@
-// Futexes, on which all locks, conditions and semaphores of threads rest; see futex(2).
+// Simulates futex(2), on which a guest's locks, condition variables and semaphores are built. A task is a thread of the
+// guest, and c->a has the arguments of the system call.
 #include "calls.h"
 
 #include <linux/futex.h>
@@ -14,8 +15,8 @@ static bool waits_for(const struct task *t, uint64_t key, bool private, uint32_t
 	return t->object == key && t->futex_bits & bits && (!private || t->pid == self->pid);
 }
 
-// wake_futex returns how many tasks it has woken. Another shared futex may have the same key, so all waiters with that
-// key wake. Waiters must expect spurious wakeups anyway.
+// wake_futex wakes up to count waiters, and returns their number. For a shared futex it wakes all waiters with the key,
+// because another shared futex may have the same key. Waiters must expect spurious wakeups anyway.
 long wake_futex(uint64_t address, bool private, long count, uint32_t bits) {
 	long woken = 0;
 	EACH_TASK(t) {
@@ -57,6 +58,7 @@ static long wait_for_futex(struct call *c, bool private, int64_t deadline, uint3
 	return result;
 }
 
+// control_futex handles a futex system call.
 long control_futex(struct call *c) {
 	int operation = (int)c->a[1] & FUTEX_CMD_MASK;
 	int clock = c->a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;

@@ -45,7 +45,7 @@ static bool is_installed(const char *name, bool or_above) {
 	return false;
 }
 
-// is_listed_from_machine reports whether the list of a folder has the names that the machine has there.
+// is_listed_from_machine reports whether a listing of a folder includes the real machine's files in that folder.
 bool is_listed_from_machine(const char *name) {
 	return strcmp(name, "/") && !is_of_kernel(name) && (!is_state(name) || is_installed(name, false));
 }
@@ -70,11 +70,14 @@ static int descriptor_named(const char *name) {
 	return digits && *digits ? number_in(digits + 1) : -1;
 }
 
+// open_in_library opens a file whose content this preloaded library makes up, such as the list of user accounts. It
+// returns NOT_MINE for any other name.
 long open_in_library(const char *name, int flags) {
 	long fd = open_accounts(name, flags);
 	return fd == NOT_MINE ? open_virtual(name, flags) : fd;
 }
 
+// look_in looks for a path in the folder of the test or on the machine, and fills in p if it is there.
 static bool look_in(struct path *p, enum layer layer, bool follows) {
 	const char *name = name_of(p);
 	int flags = follows ? 0 : AT_SYMLINK_NOFOLLOW;
@@ -201,7 +204,7 @@ static long copy_content(int from, const char *path, int mode) {
 	return copied;
 }
 
-// copy_to_disk makes sure that the disk has a file or folder that exists.
+// copy_to_disk copies a file or folder from a lower layer to the disk, unless the disk has it already.
 long copy_to_disk(struct path *p) {
 	if (p->layer == IN_DISK) return 0;
 	bool is_folder = S_ISDIR(p->status.st_mode);

@@ -1,4 +1,5 @@
-// What else a program can learn about its machine, or ask of it. All guests see the same machine.
+// The system calls by which a guest learns about its machine or changes its process: resource limits, uname, CPU
+// affinity, prctl, capabilities and sysinfo. All guests see the same machine.
 #include "calls.h"
 
 #include <sched.h>
@@ -45,6 +46,7 @@ long get_affinity(unsigned size, uint8_t *cpus) {
 	return sizeof(long);
 }
 
+// control_process handles prctl. It passes harmless options to the kernel, and pretends success for some others.
 long control_process(const struct call *c) {
 	enum { SET_MAPPING_NAME = 0x53564d41 };
 	switch ((int)c->a[0]) {
@@ -54,7 +56,7 @@ long control_process(const struct call *c) {
 	case PR_SET_DUMPABLE: case PR_SET_PTRACER: case PR_SET_TIMERSLACK: case PR_SET_KEEPCAPS: case SET_MAPPING_NAME:
 	case PR_CAPBSET_READ: case PR_GET_KEEPCAPS: case PR_GET_THP_DISABLE: case PR_GET_SECCOMP: case PR_GET_SECUREBITS:
 	case PR_CAP_AMBIENT:
-		if ((int)c->a[0] == PR_CAPBSET_READ && c->a[1] > 40) return -EINVAL; // libcap probes their number.
+		if ((int)c->a[0] == PR_CAPBSET_READ && c->a[1] > 40) return -EINVAL; // libcap probes the last capability.
 		return 0;
 	case PR_GET_DUMPABLE:
 		return 1;
@@ -63,7 +65,8 @@ long control_process(const struct call *c) {
 	}
 }
 
-// get_capabilities has the kernel check the version, which also says how many words there are.
+// get_capabilities handles capget, and reports no capabilities. The kernel checks the version in the header, which
+// also determines how many words the result has.
 long get_capabilities(const struct call *c) {
 	enum { FIRST_VERSION = 0x19980330, SETS = 3 };
 	uint32_t *header = (uint32_t *)c->a[0], own[2] = {header[0], 0};

@@ -1,5 +1,5 @@
-// Memory is real. System V segments would outlive a guest that is killed, so they are emulated by shared mappings,
-// which only the creating process and its children know.
+// A guest's memory is not simulated. But System V segments of shared memory would outlive a guest that is killed, so
+// they are emulated by shared mappings, which only the creating process and its children know.
 #include "calls.h"
 
 #include <sys/mman.h>
@@ -15,6 +15,7 @@ static struct segment *segment_of(int id) {
 	return id >= 0 && id < (int)COUNT(segments) && segments[id].address ? &segments[id] : NULL;
 }
 
+// get_segment implements shmget.
 long get_segment(key_t key, size_t size, int flags) {
 	int unused = -1;
 	for (int id = COUNT(segments) - 1; id >= 0; id--) {
@@ -29,7 +30,8 @@ long get_segment(key_t key, size_t size, int flags) {
 	return unused;
 }
 
-// control_segment keeps the mapping of a segment that is removed, because it may still be attached.
+// control_segment implements shmctl. It keeps the mapping of a segment that is removed, because the segment may still
+// be attached.
 long control_segment(int id, int command, struct shmid_ds *status) {
 	struct segment *s = segment_of(id);
 	if (!s) return -EINVAL;
@@ -39,6 +41,7 @@ long control_segment(int id, int command, struct shmid_ds *status) {
 	return 0;
 }
 
+// attach_segment implements shmat.
 long attach_segment(int id, long address) {
 	if (address) return refuse_call(EINVAL, "shmat at a given address", -1, -1);
 	return segment_of(id) ? segment_of(id)->address : -EINVAL;

@@ -69,7 +69,8 @@ static bool lacks_level(const struct socket *s, int level) {
 	return (level == IPPROTO_TCP && s->protocol != TCP) || (level == IPPROTO_IPV6 && !s->is_ipv6);
 }
 
-// read_patience parses the timeout of SO_RCVTIMEO or SO_SNDTIMEO.
+// read_patience parses the value of SO_RCVTIMEO or SO_SNDTIMEO. A socket's patience is that timeout in nanoseconds, or
+// 0 for none.
 long read_patience(const void *value, socklen_t size, int64_t *patience) {
 	const struct timeval *t = value;
 	if (size < sizeof *t) return -EINVAL;
@@ -80,7 +81,8 @@ long read_patience(const void *value, socklen_t size, int64_t *patience) {
 	return 0;
 }
 
-// copy_option is like copy_result, but stores the size that it has copied instead of the whole size.
+// copy_option copies as much of a value as *room allows. Unlike copy_result, it sets *room to the size that it has
+// copied instead of the whole size.
 static long copy_option(void *into, socklen_t *room, const void *value, socklen_t size) {
 	return copy_result(into, room, value, room && *room < size ? *room : size);
 }
@@ -89,6 +91,7 @@ static long copy_number(void *into, socklen_t *room, int value) {
 	return copy_option(into, room, &value, sizeof value);
 }
 
+// write_patience returns a timeout to the caller of getsockopt, as a struct timeval.
 long write_patience(int64_t patience, void *value, socklen_t *size) {
 	struct timeval t = {patience / SECOND, patience % SECOND / 1000};
 	return copy_option(value, size, &t, sizeof t);
@@ -101,6 +104,7 @@ static long set_linger(struct socket *s, const struct linger *linger, socklen_t 
 	return 0;
 }
 
+// buffer_size returns the size that a request for a buffer gets. Like Linux, it caps the request and doubles it.
 static int buffer_size(unsigned wanted, int minimum) {
 	int size = 2 * (wanted < DEFAULT_BUFFER ? wanted : DEFAULT_BUFFER);
 	return size > minimum ? size : minimum;
@@ -150,7 +154,8 @@ static long get_tcp_info(const struct socket *s, void *value, socklen_t *size) {
 	return copy_option(value, size, &info, sizeof info);
 }
 
-// get_property returns NOT_MINE unless the option belongs to SOL_SOCKET and is not just a stored number.
+// get_property gets an option of SOL_SOCKET that is not just a stored number. For any other option it returns NOT_MINE,
+// and the caller goes on looking.
 static long get_property(struct socket *s, int name, void *value, socklen_t *size) {
 	switch (name) {
 	case SO_ERROR:
@@ -163,7 +168,7 @@ static long get_property(struct socket *s, int name, void *value, socklen_t *siz
 		return copy_number(value, size, s->protocol == TCP ? IPPROTO_TCP : s->protocol == UDP ? IPPROTO_UDP : 0);
 	case SO_ACCEPTCONN:
 		return copy_number(value, size, s->state == LISTENING);
-	case SO_INCOMING_NAPI_ID: // Java asks whether it exists
+	case SO_INCOMING_NAPI_ID: // Java probes whether this option exists
 		return copy_number(value, size, 0);
 	case SO_RCVLOWAT:
 	case SO_SNDLOWAT:

@@ -1,10 +1,14 @@
-// Paths. Each is resolved here, one name at a time, as the kernel would do it after chroot. The kernel then gets a path
-// without links and without "..", which cannot lead out of the disk.
+// The paths of a guest. Each is resolved here, one name at a time, as the kernel would do it after chroot. The kernel
+// then gets a path without links and without "..", which cannot lead out of the disk.
+//
+// The guest's file system has layers, like overlayfs. The top layer is the disk, a real folder that the guest sees as
+// its root. A file that the disk lacks is looked up in the lower layers (look_below): the folder of the test, and then
+// the real machine. See disk.h.
 #include "disk.h"
 
 enum { MAX_LINKS = 40 };
 
-struct path first_path, second_path;
+struct path first_path, second_path; // buffers for the path arguments of a system call
 
 // The path components that are left to resolve are kept at the end of this buffer.
 static char pending[2 * PATH_MAX], *next;
@@ -17,7 +21,7 @@ const char *rest_below(const char *path, const char *folder) {
 	return path + length;
 }
 
-// guest_name returns the name that the guest has for a path of the machine, and says in which layer that is.
+// guest_name returns the name that the guest has for a real path, and says in which layer that path is.
 const char *guest_name(const char *real, enum layer *layer) {
 	const char *rest = rest_below(real, disk->root);
 	*layer = IN_DISK;
@@ -35,7 +39,7 @@ static void put_descriptor_path(char *into, int fd) {
 	strcpy(stpcpy(into, "/proc/self/fd/"), first);
 }
 
-// real_path_of finds what a descriptor has open, or the working folder.
+// real_path_of finds the real path of the file that a descriptor has open, or of the working folder for AT_FDCWD.
 long real_path_of(int fd, char into[PATH_MAX]) {
 	char link[32];
 	if (fd == AT_FDCWD) {
@@ -65,7 +69,7 @@ const char *on_disk(struct path *p) {
 	return with_ending(p, p->ending == ENDS_IN_NAME ? "" : p->ending == ENDS_IN_SLASH ? "/" : "/.");
 }
 
-// on_machine returns the path from which a file is read.
+// on_machine returns the real path from which a file is read, in whichever layer it is.
 const char *on_machine(struct path *p) { return p->layer == IN_DISK && p->fd < 0 ? on_disk(p) : p->lower; }
 
 static void begin_at_root(struct path *p) {
@@ -75,9 +79,9 @@ static void begin_at_root(struct path *p) {
 	p->status.st_mode = S_IFDIR;
 }
 
-// insert puts a path before the names that are left.
+// insert puts a path before the components that are left to resolve.
 static long insert(struct path *p, const char *path) {
-	const char *rest = rest_below(path, disk->root); // Go programs write the root into their links
+	const char *rest = rest_below(path, disk->root); // Go nodes store link targets with the disk's real root
 	if (rest) path = *rest ? rest : "/";
 	size_t length = strlen(path);
 	if (length > (size_t)(next - pending)) return -ENAMETOOLONG;
@@ -86,6 +90,7 @@ static long insert(struct path *p, const char *path) {
 	return 0;
 }
 
+// begin starts to resolve text, at the root if it is absolute, and otherwise at the folder that base has open.
 static long begin(struct path *p, int base, const char *text) {
 	if (!text) return -EFAULT;
 	if (!*text) return -ENOENT;
@@ -135,7 +140,8 @@ static long follow_link(struct path *p) {
 	return insert(p, link_text);
 }
 
-// leave_lower_folder continues above a folder that the disk lacks. The kernel has followed links on the way to it.
+// leave_lower_folder resolves ".." after a folder that exists only in a lower layer. It asks the kernel for the real
+// parent, because the kernel may have followed links on the way to that folder.
 static long leave_lower_folder(struct path *p, enum layer layer) {
 	long fd = KERNEL(openat, AT_FDCWD, p->lower, O_PATH | O_CLOEXEC);
 	if (fd < 0) return fd;
@@ -161,6 +167,7 @@ static long take_dots(struct path *p, bool goes_up, int *links) {
 	return look_on_disk(p);
 }
 
+// follows_last reports whether to follow a link that is the last component of a path.
 static bool follows_last(enum last_link last, bool has_slash) {
 	return last == FOLLOW || last == (has_slash ? FOLLOW_IF_SLASH : FOLLOW_UNLESS_SLASH);
 }
@@ -200,7 +207,7 @@ long find_existing(struct path *p, int base, const char *text, enum last_link la
 	return p->ending == ENDS_IN_SLASH && !S_ISDIR(p->status.st_mode) ? -ENOTDIR : 0;
 }
 
-// find_open makes a path stand for a descriptor.
+// find_open sets p to the file that a descriptor has open.
 long find_open(struct path *p, int fd) {
 	long error = KERNEL(fstat, fd, &p->status);
 	if (error) return error;

@@ -1,4 +1,5 @@
-// Pipes and unix sockets. They are real objects of the kernel, but the library never lets the kernel block on them.
+// Pipes and unix sockets. They are real objects of the kernel, but this library, which handles a guest's system
+// calls, never lets the kernel block on them. KERNEL and pass make a real system call.
 #include "calls.h"
 
 #include <sys/un.h>
@@ -18,6 +19,7 @@ static struct iovec rest_of(const struct transfer *t) {
 	return (struct iovec){(char *)part->iov_base + skipped, part->iov_len - skipped};
 }
 
+// note_transfer wakes the tasks that a successful read or write may have unblocked. It returns result.
 static long note_transfer(const struct transfer *t, long result) {
 	if (result >= 0 && (t->direction == WRITING || world->network.awaits_room)) note_kernel_change();
 	return result;
@@ -36,8 +38,8 @@ long transfer_pipe(struct transfer *t) {
 }
 
 // In an abstract socket name, the guest's instance number is inserted after the first byte, so that no other process
-// has the name. A socket path is passed relative to the root of the disk, so it is as long as the guest's path, and the
-// same in each run.
+// has the name. MARK_AT and MARK_SIZE locate that number. A socket path is passed relative to the root of the disk, so
+// it is as long as the guest's path, and the same in each run.
 enum { PATH_AT = offsetof(struct sockaddr_un, sun_path), MARK_AT = PATH_AT + 1, MARK_SIZE = sizeof(uint64_t) };
 
 struct unix_address {
@@ -60,6 +62,7 @@ static long import_path(struct unix_address *a, bool binds) {
 	return 0;
 }
 
+// import_address converts a socket address from the guest's form to the form that the kernel gets.
 static long import_address(const void *address, socklen_t size, struct unix_address *into, bool binds) {
 	if (size < PATH_AT || size > sizeof into->name) return -EINVAL;
 	if (!address) return -EFAULT;
@@ -76,6 +79,7 @@ static long import_address(const void *address, socklen_t size, struct unix_addr
 	return 0;
 }
 
+// export_address converts a socket address from the kernel back to the guest's form.
 static long export_address(struct unix_address *a, void *into, socklen_t *size) {
 	char *bytes = (char *)&a->name;
 	if (is_abstract(a) && a->size >= MARK_AT + MARK_SIZE) {
@@ -154,7 +158,7 @@ long transfer_unix(struct transfer *t) {
 	return note_transfer(t, KERNEL(sendto, t->fd, rest.iov_base, rest.iov_len, flags));
 }
 
-// set_buffers gives a new socket the sizes that do not depend on the machine. The kernel doubles what it gets.
+// set_buffers gives a new socket buffer sizes that do not depend on the machine. The kernel doubles what it gets.
 static long set_buffers(long fd) {
 	int size = DEFAULT_BUFFER / 2;
 	if (fd < 0) return fd;
@@ -173,8 +177,9 @@ long open_unix_pair(int type, int protocol, int ends[2]) {
 	return 0;
 }
 
-// The kernel keeps the timeouts of a socket for all its descriptors, but rounds them to its ticks. So they are scaled
-// up: each microsecond is stored as a second. That does no harm, because the kernel never waits.
+// unix_patience returns a socket's timeout for a direction (its patience), in nanoseconds. The kernel keeps the
+// timeouts of a socket for all its descriptors, but rounds them to its ticks. So they are scaled up: each microsecond
+// is stored as a second. That does no harm, because the kernel never waits.
 int64_t unix_patience(int fd, enum direction direction) {
 	struct timeval stored = {0};
 	int name = direction == READING ? SO_RCVTIMEO : SO_SNDTIMEO;

@@ -1,4 +1,5 @@
-// Waiting for descriptors: in a call that blocks, in poll, and in select.
+// How a guest's thread (a task) waits for descriptors in virtual time: in a call that blocks, in poll, and in select.
+// A descriptor is either a simulated socket, or belongs to the real kernel, as a pipe does.
 #include "trap.h"
 
 static unsigned calls_in_vain; // non-blocking calls that found nothing since this process last waited
@@ -12,11 +13,14 @@ void yield_if_spinning(void) {
 	park(after(FIRST_PAUSE << (doublings < MAX_DOUBLINGS ? doublings : MAX_DOUBLINGS)), AWAITS_NOTHING);
 }
 
+// await_object suspends the task until the deadline, or until a simulated socket or, with of_kernel, a descriptor of
+// the kernel may have changed.
 static void await_object(int64_t deadline, bool of_kernel) {
 	calls_in_vain = 0;
 	park(deadline, of_kernel ? AWAITS_DESCRIPTORS : AWAITS_SOCKETS);
 }
 
+// await_socket waits for a change of s, and keeps it open meanwhile. It returns -EBADF if s was freed nevertheless.
 static long await_socket(struct socket *s, int64_t deadline) {
 	uint32_t serial = s->serial;
 	watch_socket(s);
@@ -27,6 +31,7 @@ static long await_socket(struct socket *s, int64_t deadline) {
 	return 0;
 }
 
+// deadline_of returns when a blocking call times out. A socket's patience is its SO_RCVTIMEO or SO_SNDTIMEO.
 static int64_t deadline_of(int fd, enum direction direction) {
 	int64_t patience = 0;
 	if (socket_of(fd)) patience = socket_of(fd)->patience[direction];
@@ -116,6 +121,7 @@ struct selection {
 	uint64_t *sets[SETS];
 };
 
+// list_word lists the descriptors in one 64-bit word of the sets as pollfds, and returns their number.
 static size_t list_word(const struct selection *s, int word, struct pollfd list[WORD]) {
 	size_t count = 0;
 	for (int fd = word * WORD; fd < (word + 1) * WORD && fd < s->count; fd++) {

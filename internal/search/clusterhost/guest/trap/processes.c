@@ -1,5 +1,9 @@
-// Processes are real. The guest sees simulated IDs and groups, and can signal only its own processes. In reality, all
-// processes stay in the group of the first process, by which the host kills them.
+// System calls for processes: fork, wait, kill and process groups. A guest's processes are real, but it sees simulated
+// IDs and groups, and can signal only its own processes. In reality, all processes stay in the group of the first
+// process, by which the host kills them.
+//
+// Here a task is a thread of the guest, the variable process is the task of the current process's main thread, and c->a
+// has the arguments of the system call.
 #include "calls.h"
 
 #include <poll.h>
@@ -70,7 +74,7 @@ long start_task(struct call *c) {
 	return t->id;
 }
 
-// selects reports whether an ID, as kill and wait4 take it, means a process.
+// selects reports whether wanted, a pid argument of kill or wait4, matches the process with an ID and a group.
 static bool selects(int32_t wanted, int32_t id, int32_t group) {
 	if (wanted > 0) return id == wanted;
 	return wanted == -1 || group == (wanted ? -wanted : process->group);
@@ -98,6 +102,7 @@ static long await_child(struct call *c, int32_t wanted, int options, struct chil
 	}
 }
 
+// wait_for_status implements wait4.
 long wait_for_status(struct call *c) {
 	struct child *child = NULL;
 	long error = await_child(c, c->a[0], c->a[2], &child);
@@ -109,6 +114,7 @@ long wait_for_status(struct call *c) {
 	return id;
 }
 
+// wait_for_info implements waitid.
 long wait_for_info(struct call *c) {
 	int type = c->a[0], options = c->a[3];
 	if (type > P_PGID || !(options & WEXITED))

@@ -19,7 +19,7 @@ EXPORTED int RAND_bytes(unsigned char *buffer, int size) {
 EXPORTED int RAND_status(void) { return 1; }
 EXPORTED int RAND_poll(void) { return 1; }
 
-// This is std::random_device of libstdc++. It would use rdseed or rdrand, which not every processor can hide.
+// This is std::random_device of libstdc++. It would use rdseed or rdrand, which not every processor can disable.
 EXPORTED unsigned draw_from_device(void) __asm__("_ZNSt13random_device9_M_getvalEv");
 unsigned draw_from_device(void) {
 	unsigned number;

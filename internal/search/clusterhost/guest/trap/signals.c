@@ -1,10 +1,11 @@
-// Signals are real. They are blocked while a task (a thread or process) waits, so its handlers run only when it is the
-// one task that the host lets run.
+// A guest's signals are not simulated: the kernel delivers them. They are blocked while a task (a thread or process)
+// waits, so its handlers run only when it is the one task that the host lets run.
 #include "calls.h"
 
 #include <sys/signalfd.h>
 
-// The library needs these at all times. A program may handle SIGSEGV and SIGILL, too.
+// This library catches system calls by the CALL_SIGNALS, and needs SIGSEGV for on_fault, so these signals are never
+// blocked. A program may handle SIGSEGV and SIGILL, too.
 #define CALL_SIGNALS (BIT(SIGSYS) | (HAS_DISPATCH ? 0 : BIT(SIGILL)))
 #define NEVER_BLOCKED (CALL_SIGNALS | BIT(SIGSEGV))
 
@@ -20,7 +21,7 @@ struct action {
 
 // These are the actions that the program has asked for. The kernel calls on_signal in place of their handlers.
 static struct action actions[_NSIG];
-static uint64_t known_actions;
+static uint64_t known_actions; // a bit for each signal whose entry in actions is filled in
 
 static struct action *action_of(int signal) {
 	if (!(known_actions & BIT(signal))) KERNEL(rt_sigaction, signal, NULL, &actions[signal], sizeof(uint64_t));
@@ -37,7 +38,8 @@ void set_own_handler(int signal, handler own, unsigned long flags, uint64_t mask
 	KERNEL(rt_sigaction, signal, &action, NULL, sizeof action.mask);
 }
 
-// hide_sender replaces the real ID of a process. glibc ignores its own signals unless they come from getpid().
+// hide_sender replaces the sender's real process ID by its simulated ID. glibc ignores its own signals unless they come
+// from getpid().
 static void hide_sender(siginfo_t *info) {
 	bool from_child = info->si_signo == SIGCHLD && info->si_code > 0;
 	if (from_child) info->si_utime = info->si_stime = 0;
@@ -51,6 +53,7 @@ static void on_signal(int signal, siginfo_t *info, void *context) {
 	action.handler(signal, info, context);
 }
 
+// on_fault handles the timer of spins.c and the instructions that the library emulates. Other faults go to the program.
 void on_fault(int signal, siginfo_t *info, void *context) {
 	if (info->si_code == SI_TIMER) {
 		note_tick(context);
@@ -129,7 +132,7 @@ static long effect_of_pending(uint64_t mask) {
 	const uint64_t harmless = BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT);
 	uint64_t pending = 0;
 	KERNEL(rt_sigpending, &pending, sizeof pending);
-	if (watches_spins) mask |= BIT(SIGSEGV); // The timer of spins.c may send it at any moment.
+	if (watches_spins) mask |= BIT(SIGSEGV); // The timer by which spins.c detects busy loops may send it at any moment.
 	for (pending &= ~mask; pending; pending &= pending - 1) {
 		int signal = __builtin_ctzll(pending) + 1;
 		const struct action *a = action_of(signal);
@@ -140,6 +143,8 @@ static long effect_of_pending(uint64_t mask) {
 	return 0;
 }
 
+// interruption returns 0 if no signal interrupts the wait of a call, and otherwise the call's result. restarts says
+// whether the call may be restarted after a handler.
 long interruption(struct call *c, bool restarts) {
 	if (!self->signaled) return 0;
 	self->signaled = false;
@@ -147,7 +152,8 @@ long interruption(struct call *c, bool restarts) {
 	return result && !restarts ? -EINTR : result;
 }
 
-// interruption_under runs the handlers itself, because they need the mask of the call.
+// interruption_under is like interruption, for a call that waits with its own signal mask. It runs the handlers itself,
+// because they need that mask.
 long interruption_under(uint64_t mask) {
 	mask &= ~NEVER_BLOCKED;
 	self->signaled = false;
@@ -156,11 +162,13 @@ long interruption_under(uint64_t mask) {
 	return -EINTR;
 }
 
+// suspend implements sigsuspend.
 long suspend(uint64_t mask) {
 	while (!interruption_under(mask)) park(NEVER, AWAITS_NOTHING);
 	return -EINTR;
 }
 
+// wait_for_signal implements sigtimedwait.
 long wait_for_signal(struct call *c) {
 	siginfo_t *info = (siginfo_t *)c->a[1];
 	for (int64_t deadline = after(nanoseconds((void *)c->a[2]));; park(deadline, AWAITS_NOTHING)) {

@@ -1,6 +1,8 @@
-// The arguments of the calls that transfer data or wait for descriptors, converted to one form for each purpose.
+// The system calls of a guest that transfer data or wait for descriptors. This file converts their arguments to one
+// form for each purpose: a msghdr for a transfer, and a deadline for a wait. c->a has the arguments of a call c.
 #include "calls.h"
 
+// may_block reports whether fd is a pipe or a socket, which are the last kinds of enum fd_kind.
 bool may_block(int fd) { return descriptor(fd)->kind >= PIPE; }
 
 // check_socket returns the error for a descriptor that is not a socket.
@@ -53,7 +55,7 @@ long wait_for(waiter *wait, struct call *c, struct timespec *timeout, const uint
 	return result;
 }
 
-// copy_timeout returns NULL for no timeout.
+// copy_timeout copies a timeout that wait_for must not overwrite. It returns the copy, or NULL for no timeout.
 struct timespec *copy_timeout(const struct timespec *timeout, struct timespec *into) {
 	return timeout ? memcpy(into, timeout, sizeof *into) : NULL;
 }

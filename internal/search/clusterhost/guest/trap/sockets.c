@@ -1,4 +1,6 @@
-// What all simulated sockets have in common: their slots, their addresses, and requests to the host.
+// What all simulated sockets have in common: their slots in the socket table, their addresses, and requests to the
+// host. world is the memory that the guest shares with the host, and self is the calling task (thread). KERNEL makes a
+// real system call, which is not intercepted.
 #include "calls.h"
 
 #include <linux/netlink.h>
@@ -6,7 +8,7 @@
 #include <sys/epoll.h>
 #include <sys/stat.h>
 
-enum { SOCKET_FLAGS = SOCK_NONBLOCK | SOCK_CLOEXEC, IPV4_AT = 12 };
+enum { SOCKET_FLAGS = SOCK_NONBLOCK | SOCK_CLOEXEC, IPV4_AT = 12 }; // IPV4_AT: offset in an IPv4-mapped address
 static const struct endpoint any_ipv4 = {.address = {[10] = 0xff, [11] = 0xff}};
 
 struct socket *socket_of(int fd) {
@@ -34,6 +36,7 @@ long attach_descriptor(struct socket *s, int flags) {
 	return fd;
 }
 
+// free_slot returns an unused entry of the socket table, or NULL. An entry whose serial number is 0 is unused.
 static struct socket *free_slot(void) {
 	struct network *n = &world->network;
 	for (struct socket *s = n->sockets; s < n->sockets + n->used_sockets; s++)
@@ -41,7 +44,7 @@ static struct socket *free_slot(void) {
 	return n->used_sockets < MAX_SOCKETS ? &n->sockets[n->used_sockets++] : NULL;
 }
 
-// protocol_of returns a protocol or an error.
+// protocol_of returns the simulated protocol for the arguments of socket(), or a negated error number.
 static long protocol_of(int family, int type, int protocol) {
 	if (family == AF_NETLINK && protocol == NETLINK_ROUTE) return NETLINK;
 	if (family != AF_INET && family != AF_INET6) return refuse_call(EAFNOSUPPORT, "socket of family", family, protocol);
@@ -91,7 +94,8 @@ long take_error(struct socket *s) {
 	return error;
 }
 
-// add_request returns the place for the data of the request. Other tasks may run first, if the outbox is full.
+// add_request appends a request to the outbox, from which the host reads it, and returns where the caller writes the
+// request's data. Other tasks may run first, if the outbox is full.
 void *add_request(const struct socket *s, struct request request) {
 	enum { RESERVE = MAX_TASKS * sizeof request }; // each task can always ask for a flush
 	struct network *n = &world->network;
@@ -120,7 +124,7 @@ long submit(const struct socket *s, struct request request) {
 	return await_result();
 }
 
-// copy_result stores as much of a value as there is room for, and its whole size.
+// copy_result copies as much of a value as *room allows, and then sets *room to the value's whole size.
 long copy_result(void *into, socklen_t *room, const void *value, socklen_t size) {
 	if (!room || (*room && !into)) return -EFAULT;
 	if ((int)*room < 0) return -EINVAL;
@@ -164,7 +168,7 @@ long write_address(const struct socket *s, const struct endpoint *e, void *into,
 }
 
 long bind_socket(struct socket *s, const void *address, socklen_t size) {
-	if (s->protocol == NETLINK) { // no interface ever changes, so its groups get no messages
+	if (s->protocol == NETLINK) { // no network interface ever changes, so netlink's multicast groups get no messages
 		s->own.port = s->serial;
 		return 0;
 	}

@@ -17,10 +17,10 @@ enum direction { READING, WRITING };
 
 struct descriptor {
 	uint8_t kind;
-	uint16_t slot;     // of a SIMULATED socket
-	uint32_t epoll;    // the number of an EPOLL
-	int32_t last_task; // of an EPOLL: the latest ID of a task when it was created
-	uint32_t cursor;   // of an EPOLL: where the next search for events begins
+	uint16_t slot;     // for a SIMULATED socket: its index in world->network.sockets
+	uint32_t epoll;    // for an EPOLL: the number that identifies the instance
+	int32_t last_task; // for an EPOLL: the highest task ID when it was created
+	uint32_t cursor;   // for an EPOLL: where the next search for events begins
 	struct open_file file;
 };
 
@@ -81,7 +81,7 @@ void copy_message(const struct transfer *t, void *bytes, size_t size);
 void note_kernel_change(void);
 long transfer_pipe(struct transfer *t);
 long transfer_unix(struct transfer *t);
-int64_t unix_patience(int fd, enum direction direction);
+int64_t unix_patience(int fd, enum direction direction); // SO_RCVTIMEO or SO_SNDTIMEO in ns
 long open_unix(int type, int protocol);
 long open_unix_pair(int type, int protocol, int ends[2]);
 
@@ -116,7 +116,7 @@ long connect_datagrams(struct socket *s, const void *address, socklen_t size);
 void set_default_options(struct socket *s);
 long set_option(struct socket *s, int level, int name, const void *value, socklen_t size);
 long get_option(struct socket *s, int level, int name, void *value, socklen_t *size);
-long read_patience(const void *value, socklen_t size, int64_t *patience);
+long read_patience(const void *value, socklen_t size, int64_t *patience); // patience: a timeout in ns
 long write_patience(int64_t patience, void *value, socklen_t *size);
 
 // interfaces.c

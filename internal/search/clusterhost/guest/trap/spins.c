@@ -1,11 +1,11 @@
-// Spin loops that wait for another thread without any system call, as MySQL's do when it starts a thread. Only one
-// thread runs, so they would never end. A timer of CPU time finds them. It fires at any moment, but such a loop changes
-// nothing, so the run is the same whichever of its rounds is interrupted.
+// Detection of spin loops, which wait for another thread without any system call, as MySQL does when it starts a
+// thread. Only one thread runs at a time, so such a loop would never end. A timer of CPU time finds it. The timer ticks
+// at unpredictable moments, but the loop changes nothing, so the run is the same whichever round is interrupted.
 #include "trap.h"
 
 #include <time.h>
 
-// The registers at the previous tick. They count only if the thread has made no system call since.
+// The registers at the previous tick. has_spin_sample is false if the thread has made a system call since.
 static mcontext_t sample;
 bool has_spin_sample;
 

@@ -1,4 +1,4 @@
-// The start of a process: of a guest's first process, and of each process that has executed another program.
+// This file initializes the preloaded library in a guest's first process, and again in each process that calls execve.
 #include "trap.h"
 
 #include <sys/auxv.h>
@@ -20,7 +20,8 @@ void give_up(enum lack why) {
 	__builtin_trap();
 }
 
-// move_descriptors reports whether this is the first process, whose descriptors are where the host has put them.
+// move_descriptors moves the descriptors that the host has passed to the high numbers that this library reserves (OWN).
+// It reports whether this is the guest's first process. In later processes they are in place already.
 static bool move_descriptors(void) {
 	if (KERNEL(fcntl, OWN(WORLD_FD), F_GETFD) >= 0) return false;
 	KERNEL(close_range, WORLD_FD + OWN_COUNT, ~0U, 0); // The host may have inherited descriptors.
@@ -62,7 +63,7 @@ static void find_task(int pid) {
 	world->running = self - world->tasks;
 }
 
-// hide_preload keeps the path of the library, which differs from run to run, from the program.
+// hide_preload hides the path of this library from the program, because the path differs from run to run.
 static void hide_preload(char **environment) {
 	static char empty[] = "LD_PRELOAD="; // writable: Redis changes the strings when it copies them.
 	for (char **variable = environment; *variable; variable++) {
@@ -76,7 +77,7 @@ static void hide_preload(char **environment) {
 __attribute__((constructor)) static void start(int count, char **arguments, char **environment) {
 	(void)count;
 	(void)arguments;
-	if (!open_gate()) __builtin_trap();
+	if (!open_gate()) __builtin_trap(); // The gate is the only page from which system calls reach the kernel.
 	page_size = getauxval(AT_PAGESZ);
 	serve_forks();
 	bool first = move_descriptors();

@@ -9,6 +9,7 @@ static uint32_t window_of(const struct socket *s) {
 	return s->options[SEND_BUFFER] > MIN_WINDOW ? s->options[SEND_BUFFER] : MIN_WINDOW;
 }
 
+// room_of returns how many more bytes a socket may send now.
 static uint32_t room_of(const struct socket *s) {
 	return window_of(s) > s->in_flight ? window_of(s) - s->in_flight : 0;
 }
@@ -44,7 +45,7 @@ static long receive(struct socket *s, struct transfer *t) {
 	if (t->flags & MSG_PEEK) return size;
 	s->begin += size;
 	s->taken += size;
-	if (s->is_incoming) served = s;
+	if (s->is_incoming) served = s; // the connection whose request the process now serves; see delays.c
 	if (s->is_local && s->taken >= CONFIRMED_AT) submit(s, (struct request){.kind = REQUEST_FLUSH});
 	return size;
 }

@@ -1,4 +1,5 @@
-// Threads are real, but have IDs that are the same in each run.
+// The start and the end of a guest's threads. They are real threads, but have IDs that are the same in each run. They
+// take turns: only one runs at a time. self is the task of the calling thread, and process the task of the main thread.
 #include "calls.h"
 
 #include <linux/futex.h>
@@ -8,7 +9,7 @@
 // which is not deterministic. So the library clears it.
 THREAD_LOCAL int *cleared_at_exit;
 
-// start_thread returns the real ID of the new thread.
+// start_thread carries out the clone system call c for the new task t. It returns the real ID of the new thread.
 long start_thread(struct call *c, struct task *t) {
 	enum { ID_FLAGS = CLONE_PARENT_SETTID | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID };
 	long flags = c->a[0];
@@ -22,6 +23,7 @@ long start_thread(struct call *c, struct task *t) {
 	return t->tid;
 }
 
+// begin_thread is the first thing that a new thread runs. It returns when the thread gets its first turn.
 void begin_thread(const struct thread_start *start) {
 	self = start->task;
 	cleared_at_exit = start->cleared_at_exit;
@@ -42,7 +44,7 @@ _Noreturn void end_thread(int code) {
 		wake_futex((uint64_t)cleared_at_exit, false, INT_MAX, FUTEX_BITSET_MATCH_ANY);
 		wake_futex((uint64_t)cleared_at_exit, true, INT_MAX, FUTEX_BITSET_MATCH_ANY);
 	}
-	if (self == process) { // The first task has the timers and children of the process, so it stays until the end.
+	if (self == process) { // The main thread has the timers and children of the process, so it ends last.
 		while (has_other_threads()) park(NEVER, AWAITS_CHILDREN);
 		KERNEL(exit_group, code);
 	}

@@ -13,7 +13,7 @@ struct timer {
 	int clock;
 	int64_t due, interval;
 	int fd; // an eventfd, which counts expirations like a timerfd
-	int signal, thread;
+	int signal, thread; // the signal to send, and the thread that gets it; thread 0 means the process
 	union sigval value;
 };
 
@@ -23,6 +23,7 @@ static int used_timers;
 
 #define EACH_TIMER(t) for (struct timer *t = timers; t < timers + used_timers; t++)
 
+// tell_host stores the time of the earliest timer in process->alarm, where the host reads it.
 static void tell_host(void) {
 	process->alarm = NEVER;
 	EACH_TIMER(t) {
@@ -36,7 +37,8 @@ void start_timers(void) {
 	used_timers = 1;
 }
 
-// keep_only_alarm prepares for execve, or undoes that.
+// keep_only_alarm(true) prepares for execve, which only the alarm survives: it shows the host the alarm instead of the
+// earliest timer. keep_only_alarm(false) undoes that.
 void keep_only_alarm(bool only) {
 	process->alarm = timers[0].due;
 	process->alarm_interval = timers[0].interval;
@@ -106,7 +108,8 @@ static struct timeval coarse(struct timespec t) { return (struct timeval){t.tv_s
 long set_alarm(int which, const struct itimerval *wanted, struct itimerval *old) {
 	struct itimerspec setting = {0}, before = {0};
 	if (wanted) setting = (struct itimerspec){precise(wanted->it_interval), precise(wanted->it_value)};
-	if (which == ITIMER_REAL) set_timer(timers, false, wanted ? &setting : NULL, &before); // No CPU time passes.
+	// The other interval timers count CPU time, which never passes.
+	if (which == ITIMER_REAL) set_timer(timers, false, wanted ? &setting : NULL, &before);
 	if (old) *old = (struct itimerval){coarse(before.it_interval), coarse(before.it_value)};
 	return 0;
 }

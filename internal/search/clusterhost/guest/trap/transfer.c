@@ -1,4 +1,5 @@
-// Reading and writing of descriptors that may block. Each kind of descriptor is served by non-blocking attempts.
+// Reading and writing of descriptors that may block. A blocking call of the guest becomes a loop of non-blocking
+// attempts, between which other threads run. In a struct call (see trap.h), a holds the system call's arguments.
 #include "trap.h"
 
 #include <sys/mman.h>
@@ -33,6 +34,7 @@ static long size_of(const struct msghdr *message) {
 	return size;
 }
 
+// attempt transfers what it can without blocking. s is NULL unless the descriptor is a simulated socket.
 static long attempt(struct socket *s, struct transfer *t) {
 	if (s) return s->protocol == TCP ? transfer_tcp(s, t) : transfer_datagram(s, t);
 	switch (descriptor(t->fd)->kind) {
@@ -54,13 +56,14 @@ static bool wants_all(const struct socket *s, const struct transfer *t) {
 	return type == SOCK_STREAM && !(t->flags & MSG_PEEK);
 }
 
+// transfer reads or writes a message, and waits if the call is blocking. It returns the bytes transferred, or -errno.
 long transfer(struct call *c, int fd, enum direction direction, struct msghdr *message, int flags) {
 	long size = size_of(message);
 	if (size < 0) return size;
 	struct transfer t = {.fd = fd, .flags = flags, .direction = direction, .message = message, .size = size};
 	struct wait w = {.fd = fd, .direction = direction, .socket = socket_of(fd)};
 	if (w.socket && flags & MSG_OOB) return refuse_call(EOPNOTSUPP, "MSG_OOB", -1, -1);
-	if (w.socket && flags & MSG_FASTOPEN) return -EOPNOTSUPP; // as where the system has turned it off
+	if (w.socket && flags & MSG_FASTOPEN) return -EOPNOTSUPP; // as on a system with TCP Fast Open turned off
 	if (w.socket && flags & MSG_ERRQUEUE && direction == READING) return -EAGAIN;
 	for (;;) {
 		long result = attempt(w.socket, &t);
@@ -117,7 +120,7 @@ static long copy_file(struct call *c, char *buffer, int64_t offset, size_t size)
 long send_file(struct call *c) {
 	int file = c->a[1];
 	int64_t *position = (int64_t *)c->a[2];
-	if (descriptor(file)->kind >= RANDOM) return -EINVAL;
+	if (descriptor(file)->kind >= RANDOM) return -EINVAL; // the kinds from RANDOM on are not regular files
 	int64_t offset = position ? *position : KERNEL(lseek, file, 0, SEEK_CUR);
 	if (offset < 0) return position ? -EINVAL : offset;
 	long buffer = KERNEL(mmap, 0, FILE_BUFFER, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

@@ -21,7 +21,8 @@
 
 #pragma GCC visibility push(hidden)
 
-// A call is handled in a signal handler, with all signals blocked. Other signals arrive when the handler returns.
+// A call is a caught system call, with its arguments in a. It is handled in a signal handler, with all signals blocked.
+// Other signals arrive when the handler returns.
 struct call {
 	long number, a[6];
 	ucontext_t *context;
@@ -33,7 +34,9 @@ enum {
 	NOT_MINE = -5001, // The function does not know the file or option. Its caller tries another function.
 };
 
-// The descriptors that a guest inherits from the host are moved out of the way of the program.
+// The descriptors that a guest inherits from the host. WORLD_FD is the shared memory. Only one thread runs at a time,
+// and it writes to TURN_FD to hand control to the host. The guest is killed when the host closes the pipe LIFELINE_FD.
+// All are moved out of the way of the program, to OWN(fd).
 enum { WORLD_FD = 3, TURN_FD, LIFELINE_FD, NETWORK_FD, DISK_FD, DISK_REQUEST_FD, DISK_ANSWER_FD, TEST_FOLDER_FD };
 enum { OWN_FDS = 1000, OWN_COUNT = 8 };
 #define OWN(fd) (OWN_FDS + (fd) - WORLD_FD)
@@ -43,9 +46,9 @@ static inline bool is_own(int fd) { return fd >= OWN_FDS && fd < OWN_FDS + OWN_C
 #define THREAD_LOCAL __thread __attribute__((tls_model("initial-exec")))
 #define EXPORTED __attribute__((visibility("default")))
 
-extern struct world *world;
+extern struct world *world;  // the memory that the guest shares with the host; see layout.h
 extern struct task *process; // the task of the main thread
-extern THREAD_LOCAL struct task *self;
+extern THREAD_LOCAL struct task *self; // the task of the current thread
 
 // EACH_TASK is a loop over the tasks that exist.
 #define EACH_TASK(t) \
@@ -77,6 +80,7 @@ long kernel(long number, long a, long b, long c, long d, long e, long f);
 #define KERNEL_(n, a, b, c, d, e, f, ...) \
 	kernel(SYS_##n, (long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f))
 
+// pass makes a caught call for real.
 static inline long pass(const struct call *c) {
 	return kernel(c->number, c->a[0], c->a[1], c->a[2], c->a[3], c->a[4], c->a[5]);
 }
@@ -95,9 +99,9 @@ struct thread_start {
 long clone_thread(const struct call *c, long flags, struct thread_start start);
 _Noreturn void end_turn_and_exit(void);
 
-void catch_instructions(bool on);
+void catch_instructions(bool on); // makes rdtsc and cpuid fault, so that they can be emulated
 bool emulate_instruction(const siginfo_t *info, ucontext_t *context);
-bool is_near_pause(const ucontext_t *context);
+bool is_near_pause(const ucontext_t *context); // near a pause instruction, which marks a spin loop
 bool has_same_registers(const mcontext_t *a, const mcontext_t *b);
 void redirect_function(uint8_t *code, uint8_t room[JUMP_SIZE], void *to);
 void prepare_first_thread(void);
@@ -105,7 +109,7 @@ extern const char machine_name[], loader_name[];
 extern const uint32_t audit_architecture;
 
 // ---- start.c
-_Noreturn void give_up(enum lack why);
+_Noreturn void give_up(enum lack why); // ends a guest that this machine cannot simulate
 extern char preload_variable[];
 extern size_t page_size;
 
@@ -113,8 +117,8 @@ extern size_t page_size;
 void serve_forks(void);
 
 // ---- confine.c
-void confine(void);
-void keep_loader_in_place(void);
+void confine(void);              // restricts the guest's files and system calls, by Landlock and seccomp
+void keep_loader_in_place(void); // before execve: keeps the dynamic loader at the address that the filter expects
 
 // ---- calls.c
 long handle_call(struct call *c);
@@ -127,10 +131,10 @@ struct task *new_task(void);
 void await_turn(void);
 void park(int64_t deadline, uint64_t object); // may return early, so callers check their condition in a loop
 void wake_descriptors(bool everywhere);       // in all processes, or in this one
-void note_call(long number);
+void note_call(long number);                  // makes a task yield that keeps making calls without waiting
 extern unsigned locks_in_a_row; // locks of mutexes since the latest system call
 
-// spins.c
+// ---- spins.c detects spin loops: a timer samples the running thread at each tick, and makes it yield if it spins.
 extern bool watches_spins, has_spin_sample;
 void watch_spins(char **environment);
 void note_tick(const ucontext_t *context);
@@ -138,8 +142,8 @@ void yield(void);
 
 // ---- delays.c
 extern struct socket *served; // the accepted connection from which this process has read last
-void await_commit(void);
-void await_delay(enum call_class class);
+void await_commit(void);                 // lets the host delay a commit of PostgreSQL
+void await_delay(enum call_class class); // lets the host delay a system call
 enum { SYS_lock_mutex = 4000 }; // a number that Linux does not use
 
 // ---- futexes.c
@@ -151,7 +155,7 @@ long start_thread(struct call *c, struct task *t);
 void begin_thread(const struct thread_start *start);
 
 // ---- processes.c
-int32_t visible_id(int32_t pid);
+int32_t visible_id(int32_t pid); // the ID that the guest sees for a real process
 
 // ---- exec.c
 long execute(struct call *c);
@@ -178,19 +182,19 @@ static inline int64_t after(int64_t duration) {
 }
 extern unsigned clock_reads; // since the latest system call
 int64_t read_clock(int clock);
-int64_t moment_of(int clock, const struct timespec *t);
+int64_t moment_of(int clock, const struct timespec *t); // the virtual time at which the clock shows t
 void patch_vdso(void);
 
 // ---- timers.c
 void start_timers(void);
-void keep_only_alarm(bool only);
+void keep_only_alarm(bool only); // true before execve, which only the alarm survives; false undoes that
 void fire_timers(void);
 void close_timers(unsigned first, unsigned last);
 
 // ---- random.c
 void fill_random(void *buffer, size_t size);
 
-// ---- machine.c
+// ---- machine.c simulates properties of the machine, such as its CPUs and resource limits.
 enum { CPUS = 2 };
 void start_machine(void);
 

@@ -45,6 +45,7 @@ static struct task *successor(void) {
 	return NULL;
 }
 
+// wake_waiters makes the tasks that wait for object ready: in all processes if everywhere is set, or else in this one.
 static void wake_waiters(uint64_t object, bool everywhere) {
 	EACH_TASK(t) {
 		if (t->object == object && (everywhere || t->pid == self->pid)) t->state = READY;
@@ -53,7 +54,7 @@ static void wake_waiters(uint64_t object, bool everywhere) {
 
 void wake_descriptors(bool everywhere) { wake_waiters(AWAITS_DESCRIPTORS, everywhere); }
 
-// note_exit is called after a child has exited.
+// note_exit wakes the tasks that wait for a child process, after that child has exited.
 static void note_exit(void) {
 	KERNEL(waitid, P_PID, self->ended_child, &(siginfo_t){0}, WEXITED | WNOWAIT, 0); // SIGCHLD is sent by then.
 	self->ended_child = 0;
@@ -62,9 +63,10 @@ static void note_exit(void) {
 	wake_descriptors(true); // The pipes of the process are closed.
 }
 
-unsigned locks_in_a_row;
+unsigned locks_in_a_row; // locks of mutexes since the latest system call
 static unsigned calls_in_turn, yields_in_a_row;
 
+// park ends this task's turn, and returns at its next turn: at the deadline, or earlier if object is woken.
 void park(int64_t deadline, uint64_t object) {
 	enum { FNV_PRIME = 16777619 };
 	world->trace = (world->trace ^ (world->trace >> 32) ^ self->id ^ ((uint64_t)world->now << 24)) * FNV_PRIME;

@@ -8,6 +8,7 @@ static const char users[] = "root:x:0:0:root:/root:/bin/sh\n"
                             "nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n";
 static const char groups[] = "root:x:0:\nguest:x:1000:\nnogroup:x:65534:\n";
 
+// open_accounts opens a simulated /etc/passwd or /etc/group. For any other name it returns NOT_MINE.
 long open_accounts(const char *name, int flags) {
 	const char *content = !strcmp(name, "/etc/passwd") ? users : !strcmp(name, "/etc/group") ? groups : NULL;
 	if (!content) return NOT_MINE;
@@ -16,6 +17,7 @@ long open_accounts(const char *name, int flags) {
 	return set_kind(fd, PLAIN);
 }
 
+// put_ids stores the guest's user ID at each of the addresses in places, as getresuid does.
 long put_ids(const long *places, int count) {
 	for (int i = 0; i < count; i++) {
 		if (!places[i]) return -EFAULT;

@@ -27,6 +27,7 @@ static bool is_below(const char *path, const char *folder) {
 	return !strncmp(path, folder, strlen(folder)) && path[strlen(folder)] == '/';
 }
 
+// open_text returns a read-only descriptor of a file in memory, whose content is text followed by end.
 static long open_text(const char *text, const char *end, int flags) {
 	if ((flags & O_ACCMODE) != O_RDONLY) return -EACCES;
 	long fd = KERNEL(memfd_create, "fixed", flags & O_CLOEXEC ? MFD_CLOEXEC : 0);
@@ -47,6 +48,7 @@ static long open_random(int flags) {
 
 bool is_random_device(int fd) { return KERNEL(fcntl, fd, F_GETSIG) == RANDOM_MARK; }
 
+// open_virtual opens a simulated file. It returns NOT_MINE if the caller must open the real file instead.
 long open_virtual(const char *path, int flags) {
 	if (!strcmp(path, "/etc/hostname")) return open_text(world->name, "\n", flags);
 	if (resolver_file(path)) return open_text(resolver_file(path), "", flags);

@@ -1,6 +1,6 @@
-// Added to package sql by windtunnel: the messages of package sqlite. The methods of a nil session or statement do
-// nothing. The simulation runs one goroutine at a time, and nothing here changes shared state across a scheduling
-// point.
+// Added to package sql by windtunnel: reports each SQLite statement to the host, in the protocol that the package
+// internal/simlib/db/sqlite describes. The methods of a nil session or statement do nothing. The simulation runs one
+// goroutine at a time, and nothing here changes shared state across a scheduling point.
 
 package sql
 
@@ -17,15 +17,15 @@ import (
 	"unicode/utf8"
 )
 
-// seededLink is a connection to the host.
+// seededLink is a connection to the host. The prefix "seeded" marks the names that windtunnel adds to package sql.
 type seededLink struct {
 	conn    net.Conn // nil before the first message, and after an error
 	isBusy  bool     // whether a statement's result awaits its reply
-	cursors int
+	cursors int      // the number of open cursors
 }
 
 var (
-	seededIdle []*seededLink
+	seededIdle []*seededLink      // the pool of unused links
 	seededOpen []*seededStatement // the queries whose results are not reported yet
 )
 
@@ -47,7 +47,7 @@ func (l *seededLink) ask(fields ...string) byte {
 	}
 	var err error
 	if l.conn == nil {
-		if l.conn, err = net.Dial("tcp", "127.0.0.1:1"); err != nil {
+		if l.conn, err = net.Dial("tcp", "127.0.0.1:1"); err != nil { // control.SQLitePort, which the host serves
 			return 0
 		}
 	}
@@ -61,7 +61,7 @@ func (l *seededLink) ask(fields ...string) byte {
 	return message[0]
 }
 
-func seededIsCompared(file string) bool {
+func seededIsCompared(file string) bool { // whether the host compares the state of this database file
 	l := seededTakeLink()
 	reply := l.ask("F", file)
 	seededIdle = append(seededIdle, l)
@@ -70,20 +70,20 @@ func seededIsCompared(file string) bool {
 
 // seededSession stands for a connection to SQLite.
 type seededSession struct {
-	inBlock   bool
+	inBlock   bool        // whether a transaction block is open
 	savepoint string      // the savepoint that has begun the transaction block
 	link      *seededLink // set while the session has a transaction block or a cursor
 }
 
-// seededStatement is a statement that was announced.
+// seededStatement is a statement that was announced to the host.
 type seededStatement struct {
 	session    *seededSession
 	link       *seededLink
 	sql        string
 	began      time.Time
-	goroutine  string // set for a query
-	count      int64
-	rows       string
+	goroutine  string // the ID of the goroutine that ran a query; empty for other statements
+	count      int64  // rows returned or changed
+	rows       string // the first rows, as SQL literals
 	isReported bool
 }
 
@@ -92,7 +92,7 @@ func seededGoroutine() string {
 	return string(bytes.Fields(stack[:runtime.Stack(stack[:], false)])[1])
 }
 
-// announce returns when the statement may run.
+// announce tells the host of a statement, and returns when the host lets the statement run.
 func (s *seededSession) announce(sql string, args []any, flag string) *seededStatement {
 	if s == nil {
 		return nil
@@ -106,7 +106,7 @@ func (s *seededSession) announce(sql string, args []any, flag string) *seededSta
 	l := s.link
 	if l == nil || l.isBusy {
 		if l != nil {
-			flag = "shared"
+			flag = "shared" // the session's transaction is on another link
 		}
 		l = seededTakeLink()
 	}
@@ -181,7 +181,7 @@ func (s *seededStatement) closed(err error) {
 		s.end(err)
 	} else if !s.link.isBusy && s.link.cursors == 0 && (!s.session.inBlock || s.session.link != s.link) {
 		s.link.isBusy = true
-		s.report("C")
+		s.report("C") // C: the last cursor is closed
 	}
 }
 
@@ -201,7 +201,7 @@ func (s *seededStatement) end(err error) {
 }
 
 func (s *seededStatement) report(kind string, fields ...string) {
-	l, session, state := s.link, s.session, "I"
+	l, session, state := s.link, s.session, "I" // I: idle; T: in a transaction block; C: a cursor is open
 	isOwn := session.link == nil || session.link == l
 	switch {
 	case session.inBlock && isOwn:

@@ -1,6 +1,6 @@
-// Added to package sql by windtunnel: the methods that run statements. Each method announces its statement before it
-// takes a connection, and waits for the reply to its result after it has released the connection. So a pool with one
-// connection does not serialize requests.
+// Added to package sql by windtunnel: wrappers of the methods that run statements; the originals are named plain_X.
+// Each wrapper announces its statement to the host before it takes a connection, and waits for the host's reply to its
+// result after it has released the connection. So a pool with one connection does not serialize requests.
 
 package sql
 
@@ -15,8 +15,8 @@ import (
 // seededHandle is what the hook knows of a DB. The prefix "seeded" keeps added names apart from package sql's own.
 type seededHandle struct {
 	seededSession
-	isKnown, isCompared bool
-	isImpatient         bool // A connection has had no busy timeout.
+	isKnown, isCompared bool // whether the DB was inspected; whether the search compares the data of its file
+	isImpatient         bool // SQLite has no busy timeout, so a statement fails at once if the database is locked.
 }
 
 // seededSession returns nil unless the DB uses the database file whose data the search compares.
@@ -35,12 +35,12 @@ func (db *DB) seededSession() *seededSession {
 	return &db.seeded.seededSession
 }
 
-func (db *DB) seededAsk(query string, values ...any) (ok bool) {
+func (db *DB) seededAsk(query string, values ...any) (ok bool) { // It runs a query unannounced, and scans a row.
 	rows, err := db.plain_QueryContext(context.Background(), query)
 	return (&Row{rows: rows, err: err}).Scan(values...) == nil
 }
 
-// seededIn returns the session of a connection or a transaction of the DB, or nil.
+// seededIn returns s, the session of a connection or a transaction, or nil if the search does not compare the DB.
 func (db *DB) seededIn(s *seededSession) *seededSession {
 	if db.seededSession() == nil {
 		return nil
@@ -63,7 +63,7 @@ func (db *DB) seededAnnounce(ctx context.Context, query string, args []any) *see
 	if !db.seeded.isImpatient || !seededIsWrite(query) {
 		return s.announce(query, args, "")
 	}
-	lock := s.announce("BEGIN EXCLUSIVE", nil, "lock")
+	lock := s.announce("BEGIN EXCLUSIVE", nil, "lock") // a separate step, so that others can run into the lock
 	c, err := db.plain_Conn(ctx)
 	if err == nil {
 		defer c.Close()
@@ -165,7 +165,7 @@ func (rs *Rows) close(cause error) error {
 	return err
 }
 
-func (s *seededStatement) executed(r Result, err error) (Result, error) {
+func (s *seededStatement) executed(r Result, err error) (Result, error) { // It takes the result of an Exec.
 	if locked, ok := r.(driverResult); ok && s != nil && err == nil {
 		s.count, _ = locked.resi.RowsAffected() // Its connection may have another statement by now.
 	}
@@ -173,7 +173,7 @@ func (s *seededStatement) executed(r Result, err error) (Result, error) {
 	return r, err
 }
 
-func (s *seededStatement) queried(rows *Rows, err error) (*Rows, error) {
+func (s *seededStatement) queried(rows *Rows, err error) (*Rows, error) { // It takes the result of a query.
 	if err != nil {
 		s.end(err)
 	} else {
@@ -182,7 +182,7 @@ func (s *seededStatement) queried(rows *Rows, err error) (*Rows, error) {
 	return rows, err
 }
 
-func (s *seededStatement) begun(tx *Tx, err error) (*Tx, error) {
+func (s *seededStatement) begun(tx *Tx, err error) (*Tx, error) { // It takes the result of BeginTx.
 	if s != nil && err == nil {
 		tx.seeded = s.session
 	}

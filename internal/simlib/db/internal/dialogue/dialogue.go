@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// Decode returns a line for each transaction. The bytes arrive in pieces of a size.
+// Decode returns a line for each transaction in a dialogue. Each turn is delivered in pieces of size bytes.
 func Decode(d *dbwire.Database, turns []string, size int) (lines []string) {
 	log := dbwire.Log{Database: d}
 	for turn, text := range turns {

@@ -2,7 +2,7 @@ package elsewhere
 
 import "time"
 
-// Jitter has returned, and is no longer on the stack, when its value shows in the run.
+// Jitter returns a value from the real clock. It has returned, and left the stack, before the value affects the run.
 func Jitter() int { return read() }
 
 func read() int {

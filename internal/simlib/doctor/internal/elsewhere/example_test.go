@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/doctor/internal/elsewhere"
 )
 
-// Another package returns a value that no seed determines.
+// Package elsewhere gives the tests of package doctor a source of nondeterminism in another package: no seed determines
+// the value of Jitter.
 func Example() {
 	fmt.Println(elsewhere.Jitter() < 1_000_000_000)
 	// Output: true

@@ -17,25 +17,25 @@ const (
 	maxOvertakers = 4
 )
 
-// delay is a choice that matters and has made a task continue later.
+// delay is a choice that matters to a failure and has made a task continue later.
 type delay struct {
 	Choice trace.Choice
 	Site   trace.Site // the wait that the choice has prolonged
-	// Overtakers are facts and ends of waits of other tasks during the delay, in order.
+	// Overtakers are what other tasks did during the delay, in order: they noted a fact, or continued after a wait.
 	Overtakers []trace.Site
 }
 
-// delays returns the last delays among the choices of r, the selected events of a failed run, that have a line in the
-// code under test. Unfinished shrinking leaves many stalls of other tasks, which must not displace the last stall of
-// the task that has failed.
+// delays returns the last delays that have a line in the code under test, among the choices of r, the events that best
+// explain a failed run. It adds the last stall (a delay of a ready task) of the task that has failed, because
+// unfinished shrinking leaves many stalls of other tasks, which would displace it.
 func delays(o explore.Outcome, kept explore.Choices, r race.Race) (all []delay) {
 	for _, c := range r.Choices {
 		if site, ok := SiteOf(o, c); ok {
 			all = append(all, delay{c, site, overtakers(o, r, c, site)})
 		}
 	}
-	// Drop stalls before the faults that were injected at call sites: a short stall often only preserves the run's
-	// order, and explains little.
+	// If there are too many, drop stalls first, and keep the calls that a fault has made fail: a short stall often only
+	// preserves the run's order, and explains little.
 	isStall := func(d delay) bool { return !strings.Contains(d.Choice.Key, " site ") }
 	for len(all) > maxDelays {
 		i := max(slices.IndexFunc(all, isStall), 0)
@@ -62,8 +62,8 @@ func lastOwnStall(o explore.Outcome, kept explore.Choices) (trace.Choice, bool) 
 	return trace.Choice{}, false
 }
 
-// SiteOf returns the site of the wait that a choice has prolonged, or of the call that it has refused. Only the site of
-// a refused call has a Fact.
+// SiteOf returns the site (the place in a task's code) of the wait that a choice has prolonged, or of the call that it
+// has made fail. Only the site of such a failed call has a Fact.
 func SiteOf(o explore.Outcome, c trace.Choice) (trace.Site, bool) {
 	fact := ""
 	if strings.HasPrefix(c.Key, "fault site ") {
@@ -138,7 +138,8 @@ func rarest(sites, run []trace.Site, n int) (found []trace.Site) {
 	return found
 }
 
-// paths caches the lines of stacks. Equal stacks of one run share their memory.
+// paths caches the source lines of stacks, by the address of a stack's first element. That works because equal stacks
+// of one run share their memory.
 type paths map[*uintptr]string
 
 // of returns the innermost lines of a site, or "" if it has none in the code under test.

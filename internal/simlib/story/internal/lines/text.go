@@ -14,14 +14,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// The depths of stacks. The innermost line is often in a helper, which says little.
+// How many lines of a stack are shown, for a delayed task and for any other task. The innermost line is often in a
+// helper, which says little.
 const (
 	delayedDepth = 3
 	otherDepth   = 2
 )
 
-// Text describes the delays among the choices that shrinking has kept, and the tasks that wait. flips has the results
-// of the run without each choice, as far as they are known.
+// Text describes the delays among the choices that shrinking has kept, and the tasks that wait. flips has, by the key
+// of a choice, the result of repeating the run without that choice, as far as it is known.
 func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip) string {
 	return describe(o, kept, flips, false)
 }
@@ -31,7 +32,8 @@ func NearestFirst(o explore.Outcome, kept explore.Choices, flips map[string]expl
 	return describe(o, kept, flips, true)
 }
 
-// nearestFirst returns the delays of the task that has failed and then the others, each with the latest first.
+// nearestFirst returns the delays of the task that has failed, and then the delays of other tasks. In both parts the
+// latest delay comes first.
 func nearestFirst(all []delay, failure *explore.Failure) []delay {
 	var own, others []delay
 	for _, d := range slices.Backward(all) {
@@ -103,7 +105,8 @@ func writeStack(w io.Writer, indent string, s trace.Site, depth int) {
 	}
 }
 
-// Place returns the innermost lines of a site: "handle.go:50, from driver.go:104".
+// Place returns the innermost lines of a site, the point in its code at which a task waited or acted: "handle.go:50,
+// from driver.go:104".
 func Place(s trace.Site) string {
 	var places []string
 	for _, line := range frames.UnderTest(s.Stack, otherDepth) {

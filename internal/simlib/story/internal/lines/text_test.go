@@ -20,7 +20,7 @@ func TestSourceThatHasChangedIsNotQuoted(t *testing.T) {
 	}
 }
 
-func TestAPageBeginsWithTheLastDelayOfTheFailedTask(t *testing.T) {
+func TestTheLastDelayOfTheFailedTaskIsListedFirst(t *testing.T) {
 	of := func(lane string, step uint64) delay { return delay{Choice: trace.Choice{Lane: lane, Step: step}} }
 	all := []delay{of("w/report", 1), of("g/job", 2), of("g/job", 3), of("m/loop", 4)}
 	require.Equal(t, []delay{all[2], all[1], all[3], all[0]}, nearestFirst(all, &explore.Failure{Who: "g/job"}))

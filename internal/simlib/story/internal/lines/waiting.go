@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	maxWaiting = 6
-	maxFacts   = 6
+	maxWaiting = 6 // waiting tasks that the report of a hang lists
+	maxFacts   = 6 // facts (events that tasks have recorded) that it lists
 )
 
 // isHang reports whether a run has failed because something has not happened.
@@ -21,9 +21,9 @@ func isHang(f *explore.Failure) bool {
 	return (f.Stuck || f.Who == "" && f.Function == "") && f.Kind != eventtext.WrongResult
 }
 
-// waiting returns the tasks that still wait at a hang, the longest wait first, and the last rare facts about the IDs in
-// the failure's message. If the names of some tasks contain such an ID, or occur in the message, only these tasks are
-// returned.
+// waiting returns what the report of a hang shows. tasks are the tasks that still wait, the longest wait first. If the
+// failure's message names some of them, or has an ID that is part of their names, only these tasks are returned. facts
+// are recorded events that mention an ID from the message; rare and recent events are preferred.
 func waiting(o explore.Outcome) (tasks, facts []trace.Site) {
 	if len(o.Sites) == 0 || !isHang(o.Failure) {
 		return nil, nil
@@ -48,7 +48,7 @@ func waiting(o explore.Outcome) (tasks, facts []trace.Site) {
 	if len(named) > 0 {
 		tasks = named
 	}
-	// A task that waits since its node's start is an idle server, most often.
+	// Put tasks that have waited since time 0 last: most of them are idle servers.
 	slices.SortStableFunc(tasks, func(a, b trace.Site) int { return cmp.Compare(min(b.At, 1), min(a.At, 1)) })
 	slices.Reverse(facts)
 	return tasks, rarest(facts, o.Sites, maxFacts)

@@ -9,10 +9,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// maxOperations limits the selection to the last few of the operations that contradict each other.
+// maxOperations is how many of the operations that contradict a wrong response are shown. The last ones are kept.
 const maxOperations = 4
 
-// wrongResponse is the first response of a history that no order explains.
+// wrongResponse is the first response in a history that no sequential order of the operations explains.
 type wrongResponse struct {
 	event int    // the event at which the response was given
 	steps []int  // the steps in which its operation and the contradicting operations were called and ended
@@ -35,6 +35,7 @@ func (r run) wrongResponse(o explore.Outcome) (wrong wrongResponse, found bool) 
 	return wrong, false
 }
 
+// locate finds the events of the run that belong to a contradiction.
 func (r run) locate(judged explore.Judged, broken *linear.Contradiction) (wrong wrongResponse, found bool) {
 	op := judged.Operations[broken.Operation]
 	step := max(r.find(op.Called), r.find(op.Ended))
@@ -55,8 +56,9 @@ func (r run) locate(judged explore.Judged, broken *linear.Contradiction) (wrong 
 	return wrong, true
 }
 
-// Callers names the clients of a history, which are only numbers, after the task that called their operations, or else
-// after the node. A client has no name if several nodes called its operations, or if another client had the same name.
+// Callers names the clients of a history, which are only numbers. A client is named after the task that called its
+// operations or, if several tasks did, after their node. A client has no name if several nodes called its operations,
+// or if another client had the same name.
 func Callers(events []trace.Event, operations []trace.Operation) map[int]string {
 	return newRun(events).callers(operations)
 }

@@ -9,9 +9,9 @@ import (
 // Action is an event that an operation of a history has caused.
 type Action struct {
 	trace.Event
-	Operation int    // index in the history
-	Task      string // the lane of the running task; empty if no task ran
-	From      trace.Event
+	Operation int         // index in the history
+	Task      string      // the name (trace lane) of the running task; empty if no task ran
+	From      trace.Event // the event that has caused this event
 }
 
 // Actions returns the events of one World that the operations have caused, in order: what a task does while it calls

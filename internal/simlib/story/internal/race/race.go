@@ -25,7 +25,7 @@ import (
 // Limits of a selection.
 const (
 	maxChoices = 8 // with more choices than this, a single choice explains little
-	maxCauses  = 6
+	maxCauses  = 6 // events in the chain of causes before the failure
 	maxInStep  = 2 // facts of one step
 	maxFaults  = 4
 )
@@ -39,8 +39,8 @@ type Race struct {
 	Wrong   string         // describes the wrong response, if the failure is a history that is not linearizable
 }
 
-// Find selects from a failed run. kept are the choices that shrinking has left; closest may be nil. The selection is
-// empty if the trace does not have the failure.
+// Find selects events from a failed run. kept are the choices that shrinking has left. closest is the most similar
+// passing run, and may be nil. The selection is empty if the trace does not have the failure.
 func Find(o explore.Outcome, kept explore.Choices, closest *explore.Closest) Race {
 	s := selection{run: newRun(o.Trace), chosen: map[int]bool{}}
 	r := Race{Differs: -1}
@@ -130,7 +130,8 @@ func (s selection) addStep(step, end int) {
 	}
 }
 
-// addCauses follows the causes of an event back to the last message. Steps without a text say nothing.
+// addCauses chooses the causes of an event, back to the sending of the last message. It skips events without a text,
+// which would tell the reader nothing.
 func (s selection) addCauses(anchor int) {
 	if step := s.stepOf(anchor); step >= 0 {
 		s.addStep(step, anchor+1)

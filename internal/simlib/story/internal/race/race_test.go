@@ -41,6 +41,8 @@ func (r *recorder) texts(race Race) (texts []string) {
 	return texts
 }
 
+// A Race is the selection of a trace's events that explains a failure. Its Anchor is the event at which the failure
+// shows.
 func TestTheRaceHasTheEventsOfADelayButNoRoutineEvents(t *testing.T) {
 	r := &recorder{}
 	for step := range uint64(50) {

@@ -13,13 +13,14 @@ import (
 )
 
 const (
-	maxRelated = 4
-	minShare   = 0.6 // of the best score, for a fact to count as related
+	maxRelated = 4   // the most facts that addRelated chooses by their score
+	minShare   = 0.6 // a fact counts as related if it has at least this fraction of the best score
 )
 
-// addRelated chooses the facts that share most with the failure's message, among the facts before anchor, the event at
-// which the failure shows. A shared word scores higher if few facts contain it, and only half on nodes other than the
-// failure's node. Among facts that differ only in numbers, the highest score wins, and the latest fact breaks a tie.
+// addRelated chooses, for a failure report, the facts (notes and log lines) that share most words with the failure's
+// message. It considers the events before the index anchor, at which the failure shows. A shared word scores higher if
+// few facts contain it, and only half on nodes other than the failure's node. Among facts that differ only in numbers,
+// the highest score wins, and the latest fact breaks a tie.
 func (s selection) addRelated(failure *explore.Failure, anchor int) {
 	type candidate struct {
 		event  int

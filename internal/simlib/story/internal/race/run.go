@@ -29,7 +29,7 @@ func newRun(events []trace.Event) run {
 	return r
 }
 
-// find returns the first event of the step of a stamp.
+// find returns the first event of the step that at identifies by its World and its step number.
 func (r run) find(at trace.Stamp) int {
 	if at.Step == 0 || at.World+1 >= len(r.worlds) {
 		return -1
@@ -74,7 +74,7 @@ func (r run) factsOf(step int) (facts []int) {
 	return facts
 }
 
-// NodeOf returns the node of a lane such as "g1/push".
+// NodeOf returns the node of a lane, which names a node and one of its tasks, as in "g1/push".
 func NodeOf(lane string) string {
 	node, _, _ := strings.Cut(lane, "/")
 	return node

@@ -22,7 +22,7 @@ const shortNames = `\b[A-Za-z]+[ =#]?\d+\b`
 type Subject struct {
 	IDs   []string // generated names, such as the id of a job
 	Nodes []string
-	Tasks []string // lanes
+	Tasks []string // the trace lanes of tasks, such as "g1/push"
 }
 
 // SubjectOf finds the subject of a message in a trace.
@@ -66,7 +66,7 @@ func (s Subject) HasID(e trace.Event) bool {
 	})
 }
 
-// IsOfAnother reports whether an event names IDs, but none of the subject's.
+// IsOfAnother reports whether an event is about something else: it names IDs, but none of the subject's IDs.
 func (s Subject) IsOfAnother(e trace.Event) bool { return namesAnother(e.Lane+" "+e.Text, s.IDs) }
 
 // isOfNode reports whether an event has happened on one of the subject's nodes, or on one of their links.
@@ -97,7 +97,7 @@ func (s Subject) weight(e trace.Event) (w int) {
 // Milestone is an event in the history of a subject.
 type Milestone struct {
 	Event   int // index in the trace
-	Repeats int // if not 0, the number of events of this kind, of which this is the last
+	Repeats int // if not 0, the number of events of the same kind, of which Event is the last
 	weight  int
 }
 
@@ -113,7 +113,7 @@ func (s Subject) History(events []trace.Event, n int) (history []Milestone) {
 	}
 	var related []Milestone
 	times := map[string][]time.Duration{}
-	hasBegun := len(s.IDs) == 0 // What precedes both the first fault and the subject is only the start of the nodes.
+	hasBegun := len(s.IDs) == 0 // Events before both the first fault and the first ID are only startup.
 	for i, e := range events {
 		hasBegun = hasBegun || e.Kind == trace.Fault || s.HasID(e)
 		if w := s.weight(e); w > 0 && hasBegun {

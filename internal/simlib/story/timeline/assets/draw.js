@@ -1,6 +1,7 @@
-// The picture. Only the rows in view are drawn, whatever the length of the run.
+// This file draws the timeline on a canvas. Only the rows in view are drawn, whatever the length of the run. A lane is
+// the column of a node or a task, and a fold is a row that stands for several hidden events.
 
-let ROW = 20; // the height of a row; the view of the race has few, and higher ones
+let ROW = 20; // the height of a row; the race view, which shows only the events of a race, has fewer and taller rows
 
 function readColours() {
   const style = getComputedStyle(document.documentElement), colours = {};
@@ -11,6 +12,8 @@ function readColours() {
   return colours;
 }
 
+// draw draws the visible rows. The other functions get its state s, which has the canvas context c, the model m of the
+// run, and the horizontal layout place.
 function draw(app) {
   const { model: m, rows, place, view, scroller, context: c } = app;
   const top = scroller.scrollTop, width = app.width, height = app.height;
@@ -89,6 +92,7 @@ function drawSpans(s) {
 // spanName returns the label of a span: for a fault its kind, without targets and times.
 function spanName(span) { return span.kind === "fault" ? span.text.split(":")[0] : span.kind; }
 
+// shade fills a rectangle with the pattern of a kind of span. The pattern is aligned with the y coordinate anchor.
 function shade(s, kind, x, y, w, h, anchor) {
   const { c } = s;
   c.globalAlpha = 0.14;
@@ -127,6 +131,7 @@ function alongside(s, text, x, y0, y1, colour) {
   c.restore();
 }
 
+// halo writes a text with an outline in the background colour.
 function halo(s, text, x, y, colour) {
   s.c.lineWidth = 3.5;
   s.c.lineJoin = "round";
@@ -223,6 +228,8 @@ function drawMessages(s) {
   }
 }
 
+// drawMessage draws the arrow from the event send to the event end, which is negative if the message is still in
+// flight. from and to are their rows, and near says whether the event send is shown.
 function drawMessage(s, send, end, lost, from, to, near) {
   const { c, m, app, colours } = s;
   const x0 = s.x(m.lane[send]), y0 = s.y(from), marked = end >= 0 && app.past.has(end) && app.past.has(send);

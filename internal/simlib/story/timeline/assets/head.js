@@ -1,5 +1,6 @@
 // The page's header and the help dialog.
 
+// tellHead fills the page's header. m is the model of the run, which the function decode makes from the page's data.
 function tellHead(m) {
   const h = m.head, byID = id => document.getElementById(id);
   const by = h.who ? `, by ${h.who}` : "";
@@ -23,7 +24,8 @@ function tellHead(m) {
   }
 }
 
-// tellMatters names the choices that matter, the latest first: it is the closest to the failure.
+// tellMatters lists the choices that the failure needs. The latest choice comes first, because it is the closest to the
+// failure.
 function tellMatters(m, line) {
   const said = i => m.lanes[m.lane[i]].name === "world" ? textOf(m, i).replace(/^drawn: /, "") : `${m.lanes[m.lane[i]].name} ${textOf(m, i)}`;
   const all = namedChoices(m)[0].reverse(), timed = all.filter(i => m.step[i] > 0), settings = all.length - timed.length;
@@ -55,6 +57,7 @@ const KEYS = [
   ["Esc", "leave search or help; clear the selection"], ["?", "this help"],
 ];
 
+// SIGNS has the legend: each kind of symbol on the timeline, with its meaning.
 const SIGNS = [
   ["fail", "the failure"], ["choice", "a non-default choice of the simulator; filled: it matters for the failure"],
   ["note", "the program recorded a fact"], ["send", "a message is sent"], ["deliver", "a message is delivered"], ["drop", "a message is lost"],

@@ -1,7 +1,12 @@
-// A history: the operations of clients, and the order found. It is drawn beside the nodes, on the same rows.
+// A history: the operations of clients, and the linearization order found. It is drawn beside the nodes, on their rows.
+//
+// h is a history, with the fields of historyData in history.go, and k is the index of an operation. A mark is a moment
+// of an operation, such as its call or its end. A lane is a column of the drawing.
 
 const OPEN = 0, RETURNED = 1; // how an operation ended; otherwise it did not happen
 
+// decodeHistory adds indexes to a history: the event of each mark, and the operations by lane, by event (at) and by
+// order.
 function decodeHistory(h) {
   const events = new Int32Array(h.marks.length), byLane = h.lanes.map(() => []), at = new Map();
   h.marks.forEach((later, i) => { events[i] = (i ? events[i - 1] : 0) + later; });
@@ -80,6 +85,7 @@ function askedOf(h, k) { return h.texts[h.asked[k]]; }
 
 function answerOf(h, k) { return h.texts[h.answer[k]]; }
 
+// saidOfOperation returns the text that describes an operation to the user.
 function saidOfOperation(app, k) {
   const { history: h } = app;
   const place = k === h.broken || !h.order[k] ? "not in the order" : `number ${h.order[k]} in the order`;

@@ -1,4 +1,6 @@
-// The picture of a history: a bar per operation, from its call to its answer, and the order as a line through them.
+// Draws a history of client operations: a bar per operation, from its call to its response, and the linearization order
+// as a line through the bars. A lane is a column of bars. In all functions, s is the drawing state that draw.js builds,
+// c is the canvas context, h is the decoded history (see history.js), and k is the index of an operation.
 
 const BAR = 12, INDENT = 15; // width of the bars, and their distance from the edge of the lane
 
@@ -20,7 +22,7 @@ function drawHistory(s) {
   drawOrder(s, x, y);
 }
 
-// drawOpenEnds draws beside a lane's bars how long operations without an answer may still have happened.
+// drawOpenEnds draws beside a lane's bars how long operations without a response may still have taken effect.
 function drawOpenEnds(s, lane, x, y) {
   const { app, c, colours } = s, h = app.history, first = h.openFrom[lane];
   if (first < 0) return;
@@ -34,11 +36,12 @@ function drawOpenEnds(s, lane, x, y) {
   c.setLineDash([]);
 }
 
-// drawOperation draws an operation, and returns its top.
+// drawOperation draws an operation, and returns its top. It highlights the operation that no order explains (broken),
+// the operations that contradict it (against), and the selected operation.
 function drawOperation(s, k, x, y, below) {
   const { app, c, colours } = s, h = app.history, [from, to] = heightsOf(app, k).map(y);
   const isBroken = k === h.broken, isAgainst = h.against.has(k), chosen = k === app.op, special = isBroken || isAgainst || chosen;
-  if (below - from < 1 && !special) return below; // a fold contains many of them
+  if (below - from < 1 && !special) return below; // collapsed rows put many operations on one pixel
   const happened = h.ending[k] === RETURNED || h.ending[k] === OPEN;
   const colour = isBroken ? colours.bad : isAgainst ? colours.choice : happened ? colours.op : colours.faint;
   const h0 = Math.max(3, to - from);
@@ -67,6 +70,7 @@ function labelOfOperation(h, k) {
   return `${h.order[k] ? h.order[k] + " " : ""}${askedOf(h, k)}${answer}`;
 }
 
+// join draws a straight line.
 function join(c, x0, y0, x1, y1) {
   c.beginPath();
   c.moveTo(x0, y0);
@@ -77,7 +81,7 @@ function join(c, x0, y0, x1, y1) {
 // drawTies connects the ends of the operation in focus with the rows of their events, by lines below these rows.
 function drawTies(s) {
   const { c, colours, app, place, m } = s, h = app.history, k = app.op;
-  if (k < 0 || !place.block || s.view.race) return; // the view of the race has few rows, and needs none
+  if (k < 0 || !place.block || s.view.race) return; // the view of a data race has few rows, and needs no ties
   const x = place.block.left + h.lane[k] * place.block.size + INDENT - BAR / 2 - s.left;
   c.strokeStyle = colours.accent;
   c.lineWidth = 1.2;

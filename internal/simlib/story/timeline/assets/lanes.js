@@ -1,16 +1,16 @@
-// The positions of the lanes, and the strip with their names.
+// The positions of the timeline's lanes (its columns), and the strip above them that has their names.
 
-const GAP = 14, TASK = 17;
+const GAP = 14, TASK = 17; // in pixels: the space after an expanded node, and the width of a task's lane
 
-// placeLanes distributes the lanes over the width: a column per node, and one more for each task of an open
-// node. The history is at the right, with a column per client.
+// placeLanes distributes the lanes over the width: a column per node, and one more for each task of an expanded node
+// (view.wide). The history is at the right, with a column per client. m is the model; gutter is the time axis' width.
 function placeLanes(m, view, gutter, width, history) {
   const least = view.narrow ? 32 : 66; // minimum width of a node
 
   const tasks = m.nodes.map(() => []);
   m.lanes.forEach((lane, l) => { if (taskOf(m, l)) tasks[lane.node].push(l); });
-  const shut = m.nodes.filter((_, n) => !view.wide.has(n)).length;
-  let open = 0;
+  const shut = m.nodes.filter((_, n) => !view.wide.has(n)).length; // the number of collapsed nodes
+  let open = 0; // the width of all expanded nodes
   for (const n of view.wide) open += 28 + tasks[n].length * TASK + GAP;
   const lanes = history ? history.lanes.length : 0, room = (width - gutter - open - shut * least - 10) / lanes;
   const client = Math.max(view.narrow ? 90 : 96, Math.min(122, room)), clients = lanes ? lanes * client : 0;
@@ -31,7 +31,7 @@ function placeLanes(m, view, gutter, width, history) {
   return { nodes, x, block, width: Math.max(whole, width), gutter, tall: nodes.some(n => n.isWide && n.tasks.length) };
 }
 
-// nameLanes fills the strip. Clicking a node opens or closes it.
+// nameLanes fills the strip with the names of the lanes. Clicking a node expands or collapses it.
 function nameLanes(app) {
   const strip = document.getElementById("lanes");
   strip.replaceChildren();
@@ -79,7 +79,7 @@ function nameLanes(app) {
   });
 }
 
-// tellStates writes the state of each node at an event above it: whether it is up, and its clock offset.
+// tellStates writes above each node's lane its state at event i: whether it is up, and its clock offset.
 function tellStates(app, i) {
   app.model.nodes.forEach((_, n) => {
     const words = spansAt(app.model, n, i).filter(s => s.kind !== "fault").map(s => s.kind);

@@ -1,5 +1,18 @@
-// The state of the page, keyboard and pointer input.
+// The state of the timeline page, and its keyboard and pointer input. The other scripts of this folder share its scope:
+// their functions named tell... write a part of the page's text, and those named place... compute positions.
 
+// app is the state of the page. Events, rows and clients' operations are identified by their index; -1 means none.
+//   focus, hover, op:  the selected event, the row under the pointer, and the selected operation
+//   past:              the events that have led to the selected event
+//   found, foundList:  the events that match the search
+//   pinned:            the selection does not follow the pointer
+//   stamp:             counts the drawings, so that each draws a message only once
+//   asked:             an animation frame has been requested
+//   ratio:             device pixels per CSS pixel
+//   strip:             the cached picture of the overview
+//   view:              what is shown. A fold is one row that stands for several minor events. opened has the open
+//                      folds, pinned the events that are always shown, wide the nodes with a lane for each task, and
+//                      hidden the hidden kinds of events. narrow is set on a small screen.
 const app = {
   model: decode(JSON.parse(document.getElementById("data").textContent)),
   scroller: document.getElementById("scroller"), canvas: document.getElementById("picture"),
@@ -8,7 +21,7 @@ const app = {
   view: { race: false, folded: true, hidden: [], opened: new Set(), pinned: new Set(), wide: new Set(), narrow: false, everyChoice: false },
 };
 app.context = app.canvas.getContext("2d");
-app.history = null; // the one that is drawn
+app.history = null; // the history of clients' operations that is drawn
 
 // redraw draws once before the next frame, however often it is called.
 app.redraw = () => {
@@ -90,7 +103,8 @@ app.setFocus = i => {
   app.redraw();
 };
 
-// showOperation focuses an operation: its call, or its answer if that is what no order explains.
+// showOperation focuses operation k at its call. If k is h.broken, the operation whose response no sequential order
+// explains, it focuses the response. The view of the race has only the operations in h.against, which contradict it.
 app.showOperation = k => {
   if (app.view.race && !app.history?.against.has(k)) app.setView("key");
   const h = app.history, mark = k === h.broken && h.end[k] >= 0 ? h.end[k] : h.call[k];

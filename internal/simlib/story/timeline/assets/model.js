@@ -1,7 +1,12 @@
 // The trace as the page uses it: columns of numbers, and the relations between events.
 
+// The bits of an event's mark (see notable.go). NOTABLE: the event is not folded away. LED: it is in the failure's
+// causal past. NAMED: it is a choice that the failure file contains, or that matters. RACE: it is part of the race.
+// DIFFERS: it is the first difference from the closest run that passes.
 const NOTABLE = 1, LED = 2, NAMED = 4, RACE = 8, DIFFERS = 16;
 
+// decode turns the page's data d (the type data in data.go) into the model, which the other functions take as m. A
+// message is [sending event, ending event or -1, 1 if lost].
 function decode(d) {
   const n = d.kind.length;
   const m = {
@@ -66,7 +71,8 @@ function textOf(m, i) { return m.texts[m.text[i]]; }
 
 function nodeOf(m, i) { return m.lanes[m.lane[i]].node; }
 
-// taskOf returns the name of a lane without the node, but with the node's restart; empty for the node itself.
+// taskOf returns the name of a lane, which is the column of one task or node, without the node's name. The suffix that
+// tells the node's restarts apart is kept. The result is empty for the lane of the node itself.
 function taskOf(m, lane) {
   const name = m.lanes[lane].name, slash = name.indexOf("/");
   if (slash < 0) return "";
@@ -108,6 +114,7 @@ function duration(ns) {
   return ns + " ns";
 }
 
+// trim formats a number with at most four significant digits.
 function trim(x) { return String(Number(x.toPrecision(4))); }
 
 function signed(ns) { return (ns >= 0 ? "+" : "−") + duration(Math.abs(ns)); }

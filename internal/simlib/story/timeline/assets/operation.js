@@ -1,5 +1,10 @@
 // The panel of the selected operation, and the verdict of its history.
+//
+// In this file, h is a history of client operations; historyData in history.go describes its fields. k is the index of
+// an operation in h, and a mark is the index of a moment at which an operation is called, takes effect or ends. "The
+// order" is the linearization that was found, and h.broken is the operation whose response no linearization explains.
 
+// tellOperation fills the panel with the details of the selected operation.
 function tellOperation(app) {
   const panel = document.getElementById("panel"), { model: m, history: h, op: k } = app;
   const title = make("h2", `${callerOf(h, k)} · an operation`);
@@ -56,6 +61,7 @@ function listHistories(app) {
   };
 }
 
+// tellVerdict shows whether the selected history is linearizable, and why.
 function tellVerdict(app) {
   const h = app.history, line = document.getElementById("verdict");
   line.hidden = !h;
@@ -68,7 +74,7 @@ function tellVerdict(app) {
   button.textContent = h.broken >= 0 ? "✗ operation" : "operation";
 }
 
-// stepOperation selects the next or previous operation in the order found. Those that are not in the order come last.
+// stepOperation selects the next or previous operation in the order found. Operations outside it come last.
 function stepOperation(app, by) {
   const { history: h } = app;
   if (!h || h.count === 0) return;

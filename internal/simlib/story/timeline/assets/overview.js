@@ -1,9 +1,10 @@
 // The overview: a strip with the notable events of the whole run, and the part that is in view.
 
-// stripLength is what the height of the strip stands for: all rows, but at least the view.
+// stripLength returns the pixels of the timeline that the strip represents: all rows, but at least the view's height.
 function stripLength(app) { return Math.max(app.rows.event.length * ROW, app.height, 1); }
 
-// drawOverview repaints the strip only after the layout has changed: painting reads every event.
+// drawOverview draws the strip, with a frame around the part that is in view. It repaints the cached strip only after
+// the layout has changed, because painting reads every event.
 function drawOverview(app) {
   const canvas = app.overview, c = canvas.getContext("2d"), height = canvas.clientHeight;
   if (!app.strip || app.strip.height !== Math.round(height * app.ratio)) app.strip = paintStrip(app, height);
@@ -17,6 +18,8 @@ function drawOverview(app) {
   c.strokeRect(1, app.scroller.scrollTop / whole * height + 1, 14, Math.max(6, app.height / whole * height - 2));
 }
 
+// paintStrip returns a canvas with a bar for each span of time, such as a fault. It has a tick for each lost message,
+// each choice that matters, each search result, each operation that breaks a history, and the failure.
 function paintStrip(app, height) {
   const { rows, model: m, colours } = app, canvas = document.createElement("canvas"), c = canvas.getContext("2d");
   canvas.width = Math.round(16 * app.ratio);

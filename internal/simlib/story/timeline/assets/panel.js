@@ -1,7 +1,9 @@
-// The panel: details of the selected event.
+// The panel: details of the selected event. Here m is the model of the trace (see decode in model.js, which also has
+// the bits of m.mark), and i and j are indexes of events.
 
 const MOST_LISTED = 25;
 
+// tellPanel fills the panel with the details of the selected operation or event.
 function tellPanel(app) {
   const panel = document.getElementById("panel"), { model: m, focus: i } = app;
   panel.replaceChildren();
@@ -30,14 +32,15 @@ const kindWords = {
   node: "the node", clock: "its clock", world: "outside the nodes", fail: "the failure", choice: "a non-default choice",
 };
 
-// listChoices lists the choices that matter, or those of the failure file, the latest first.
+// listChoices lists the choices that the failure needs, or else the choices in the failure file, the latest first.
 function listChoices(app, panel) {
   const { model: m } = app, [list, count] = namedChoices(m);
   const all = m.head.matters ? m.head.matters.replace(/:$/, "") : "choices in the failure file";
   listEvents(app, panel, list.length === count ? all : `notable ones of the ${count} choices in the failure file`, list.reverse());
 }
 
-// namedChoices returns the notable choices of the failure file, and the number of all its choices.
+// namedChoices returns those choices of the failure file that the page does not fold away (NOTABLE), and the number of
+// all choices in the file.
 function namedChoices(m) {
   const list = [];
   let count = 0;
@@ -49,6 +52,7 @@ function namedChoices(m) {
   return [list, count];
 }
 
+// factsOf returns the details of an event, as pairs of a name and a value.
 function factsOf(m, i) {
   const node = nodeOf(m, i), list = [["time", seconds(m.at[i], 9)], ["step", String(m.step[i])]];
   const clock = clockOf(m, node, i);
@@ -65,6 +69,7 @@ function factsOf(m, i) {
   return list;
 }
 
+// facts renders pairs of a name and a value as a definition list.
 function facts(list) {
   const element = make("dl", "");
   for (const [name, value] of list) element.append(make("dt", name), make("dd", value));
@@ -78,6 +83,7 @@ function messageEvents(m, i) {
   return [send, ...m.sentBy.get(send).map(message => message[1]).filter(end => end >= 0)];
 }
 
+// sameStep returns the events in the step of event i, without choices. The list is empty if there is only one.
 function sameStep(m, i) {
   let first = i, last = i;
   while (first > 0 && m.step[first - 1] === m.step[i] && i - first < 200) first--;
@@ -104,6 +110,7 @@ function listEvents(app, panel, title, events, current = -1) {
   panel.append(make("h3", title + (events.length > shown.length ? ` (${shown.length} of ${events.length})` : "")), list);
 }
 
+// words returns a short description of an event.
 function words(m, i) {
   const kind = m.kinds[m.kind[i]], text = textOf(m, i);
   switch (kind) {

@@ -1,4 +1,6 @@
-// The view of the race: only the events that the failure depends on, with a lane for each task that has one.
+// The view of the race: only the events that the failure depends on, with a lane (a column) for each task that has such
+// an event. In this file, m is the model of the run, h a history of clients' operations, and s the state of a drawing.
+// h.with has the operations that contradict each other, and h.broken is -1 if the history is linearizable.
 
 // makeRaceRows returns a row for each event of the race, and for each that the user has selected since. Any other event
 // belongs to the row before it.
@@ -11,7 +13,7 @@ function makeRaceRows(m, view) {
   return { event: Int32Array.from(event), folds: [], rowOf };
 }
 
-const LABELS = 400, OPERATION = 230; // room for the labels, and for the clients of a history
+const LABELS = 400, OPERATION = 230; // widths in pixels: of the labels, and of a client's column in a history
 
 // placeRaceLanes is placeLanes for the lanes that have a row. Other nodes are hidden. The labels have a column of
 // their own, so that no line crosses them.
@@ -72,7 +74,8 @@ function raceHistory(h) {
   };
 }
 
-// placeRaceMarks is placeMarks for the few operations of a race. A step may be shown by a later one of its events.
+// placeRaceMarks returns the vertical position, in rows, of each mark of the contradicting operations: the call, the
+// observed effect and the end. A mark is drawn at the last visible event of its step, which may be a later event.
 function placeRaceMarks(h, rows, m) {
   const y = new Float64Array(h.events.length);
   const rowOf = i => {

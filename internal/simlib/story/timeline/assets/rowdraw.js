@@ -1,4 +1,7 @@
-// One row: its symbol, label and time.
+// This file draws one row of the timeline: its symbol, label and time. s is the drawing state from draw.js: c is the
+// canvas context, m the model of the run, place the horizontal layout, and room the available width. i is the index of
+// an event, and app.past has the events that have led to the selected event. A lane is the column of a node or a task,
+// a fold is a row that stands for several hidden events, and the gutter is the column of times on the left.
 
 function drawRow(s, row) {
   const { c, m, rows, app, colours } = s;
@@ -76,7 +79,7 @@ function stepText(m, i) {
   return waited > 0 ? `continues after ${duration(waited)}` : "continues after other tasks";
 }
 
-// isRepeatedStep reports whether a step follows another one of the same task, with nothing in between.
+// isRepeatedStep reports whether a step follows another step of the same task, with nothing in between.
 function isRepeatedStep(m, i) {
   const cause = m.cause[i];
   if (cause < 0 || m.kind[cause] !== m.is.step || m.lane[cause] !== m.lane[i] || m.at[cause] !== m.at[i]) return false;
@@ -176,11 +179,13 @@ function drawGutter(s) {
   if (failed >= s.first && failed <= s.last) halo(s, "✗", rail, s.y(failed), colours.bad);
 }
 
+// beforeRow returns the last event of the previous row.
 function beforeRow(rows, row) {
   const fold = foldAt(rows, row - 1);
   return fold ? fold.last : rows.event[row - 1];
 }
 
+// drawFound marks a row that matches the user's search.
 function drawFound(s, y) {
   s.c.font = "bold 11px system-ui, sans-serif";
   s.c.textAlign = "left";
@@ -188,6 +193,7 @@ function drawFound(s, y) {
   s.c.fillText("▸", 1, y);
 }
 
+// drawGap draws a dotted line between two rows, with the time that has passed between them.
 function drawGap(s, y, gap) {
   const { c, colours } = s;
   c.strokeStyle = colours.faint;

@@ -1,11 +1,15 @@
-// The visible rows. Each is an event or a fold.
+// The visible rows of the timeline. Each is an event or a fold: one row that stands for consecutive minor events. m is
+// the model of the trace, from model.js.
 
-// makeRows returns the visible rows. view.hidden[kind] hides a kind of event. Choices that are not notable are
-// hidden unless view.everyChoice is set. view.folded folds events that are not notable, and view.opened holds
-// the first events of open folds.
+// makeRows returns the visible rows. view.hidden[kind] hides a kind of event. Choices that are not notable are hidden
+// unless view.everyChoice is set. view.folded folds events that are not notable, view.opened holds the first events of
+// open folds, and view.pinned the events that are always shown.
+//
+// In the result, event[row] is the index of an event, or -1-k for folds[k]. rowOf[i] is the row of event i.
 function makeRows(m, view) {
   if (view.race) return makeRaceRows(m, view);
   const event = [], folds = [], rowOf = new Int32Array(m.count);
+  // says[kind] is true if an event of that kind can begin a fold.
   const says = m.kinds.map(kind => !["step", "start", "end", "choice"].includes(kind));
   let fold = null;
   for (let i = 0; i < m.count; i++) {

@@ -1,4 +1,4 @@
-// Finding events: every word must be in an event's text, lane or kind.
+// The search box of a trace's page. An event matches if each word of the query is in its text, lane (row) or kind.
 
 const MOST_FOUND = 20000;
 
@@ -40,6 +40,7 @@ function goToMatch(app, direction) {
   tellMatches(app);
 }
 
+// tellMatches shows the number of matches, and which of them has the focus.
 function tellMatches(app) {
   const list = app.foundList, at = list.indexOf(app.focus);
   const most = list.length === MOST_FOUND ? "+" : "";

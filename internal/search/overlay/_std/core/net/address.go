@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: which socket in memory has an address, and how others connect to it.
+// Added to package net by windtunnel: binding addresses to simulated, in-memory sockets, and dialing them.
 
 package net
 
@@ -27,7 +27,7 @@ func memoryNextPort() int {
 	return memoryFirstPort + 1 + (memoryNetwork.port-memoryFirstPort-1)%(memoryLastPort-memoryFirstPort)
 }
 
-// memoryBound returns the open sockets with a key. memoryNetwork is locked.
+// memoryBound returns the open sockets that are bound to a port, such as "tcp:80". memoryNetwork is locked.
 func memoryBound(key string) []*netFD {
 	all := slices.Clone(memoryNetwork.bound[key])
 	return slices.DeleteFunc(all, func(fd *netFD) bool { return fd.memory.isClosed() })
@@ -63,8 +63,8 @@ const memoryRefusedBy = " (by windtunnel test; --outside allows it)"
 func (e memoryRefusal) Error() string { return e.Errno.Error() + memoryRefusedBy }
 func (e memoryRefusal) Unwrap() error { return e.Errno }
 
-// memoryServes reports whether an address is served in memory, and locks memoryNetwork if so. The error is for an
-// address that the run does not allow.
+// memoryServes reports whether an address is served in memory, and locks memoryNetwork if so. For an address that the
+// run does not allow, it returns true and an error, and takes no lock.
 func memoryServes(network string, ip IP, port int) (bool, error) {
 	if !seededInBubble() {
 		return false, nil
@@ -97,7 +97,7 @@ func (fd *netFD) memoryCovers(ip IP) bool {
 	case memoryIs6(own):
 		return memoryIs6(ip) || !fd.memoryOnlyIPv6()
 	}
-	return !memoryIs6(ip) || seededFirstModel()
+	return !memoryIs6(ip) || seededFirstModel() // 0.0.0.0 covers IPv6 in replays of first-version failure files.
 }
 
 // memoryRank says how well a socket matches a packet from one address to another. It is 0 if it does not match.
@@ -256,7 +256,7 @@ func memoryDialLocal(ctx context.Context, p memoryPlan, remote *TCPAddr) (fd *ne
 	}
 	listener := memoryFind("tcp", memoryEnd{client.ip, memoryNetwork.port}, server)
 	if listener == nil {
-		seededSeeks(remote.Port)
+		seededSeeks(remote.Port) // records that the test has dialed a port without a listener
 	}
 	switch {
 	case listener != nil:

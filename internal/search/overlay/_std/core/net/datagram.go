@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	memoryMaxDatagrams = 1000 // the most datagrams that wait to be read; later ones are lost
-	memoryMaxDatagram4 = 65507
-	memoryMaxDatagram6 = 65527
+	memoryMaxDatagrams = 1000  // the most datagrams that wait to be read; later datagrams are lost
+	memoryMaxDatagram4 = 65507 // the largest UDP payload over IPv4, in bytes
+	memoryMaxDatagram6 = 65527 // the largest UDP payload over IPv6
 
 	memoryPeek, memoryDontWait = 0x2, 0x40 // MSG_PEEK and MSG_DONTWAIT of Linux
 )
@@ -213,7 +213,7 @@ func (fd *netFD) memoryConnectDatagrams(peer memoryEnd) error {
 	return nil
 }
 
-// memoryPacketConn opens a datagram socket, connected if remote is not nil.
+// memoryPacketConn opens a datagram socket, connected if remote is not nil. !ok means: use a real socket instead.
 func memoryPacketConn(network string, local, remote *UDPAddr, setup memorySetup) (fd *netFD, err error, ok bool) {
 	if remote != nil && !nodeIsOther(remote.IP) && !memoryLocal(remote.IP) {
 		ok, err = memoryServes("udp", remote.IP, remote.Port)
@@ -230,8 +230,8 @@ func memoryPacketConn(network string, local, remote *UDPAddr, setup memorySetup)
 	if ok, err = memoryServes("udp", own.ip, own.port); err != nil || !ok {
 		return nil, err, ok
 	}
-	defer memoryNetwork.Unlock()
-	if remote != nil && memoryOther("udp", remote.Port) {
+	defer memoryNetwork.Unlock()                          // memoryServes has locked it
+	if remote != nil && memoryOther("udp", remote.Port) { // A real process listens on that port.
 		if seededAllowsOutside() {
 			return nil, nil, false
 		}

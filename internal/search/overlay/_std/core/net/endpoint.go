@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// memoryEnd is an address with a port. An IPv4 address may have 4 or 16 bytes.
+// memoryEnd is the address and port of one end of an in-memory socket. An IPv4 address may have 4 or 16 bytes.
 type memoryEnd struct {
 	ip   IP
 	port int
@@ -70,9 +70,9 @@ func (e memoryEnd) checked(family int) (memoryEnd, error) {
 
 func memoryIsWildcard(ip IP) bool { return len(ip) == 0 || ip.IsUnspecified() }
 func memoryIs6(ip IP) bool        { return len(ip) > 0 && ip.To4() == nil }
-func memoryIsOne6(ip IP) bool     { return memoryIs6(ip) && !ip.IsUnspecified() }
+func memoryIsOne6(ip IP) bool     { return memoryIs6(ip) && !ip.IsUnspecified() } // a specific IPv6 address
 
-// memoryFamily returns the family of a socket on a machine with both IPv4 and IPv6.
+// memoryFamily returns a socket's family on a dual-stack machine. seededFirstModel is for replays of early releases.
 func memoryFamily(network string, local, remote IP, listens bool) int {
 	switch version := network[len(network)-1]; {
 	case version == '4':
@@ -85,8 +85,8 @@ func memoryFamily(network string, local, remote IP, listens bool) int {
 	return syscall.AF_INET
 }
 
-// memoryRoute returns the source and the destination of what a socket with a local address sends to a remote one.
-// Either may be a wildcard.
+// memoryRoute returns the source and the destination of the packets that a socket sends from the address local to the
+// address remote. Either argument may be a wildcard.
 func memoryRoute(local, remote IP) (from, to IP) {
 	from, to = local, remote
 	switch {

@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: a seeded test looks up no names, unless the run allows other machines.
+// Added to package net by windtunnel: a simulated test looks up no DNS names, unless the run allows other machines.
 
 package net
 
@@ -9,7 +9,7 @@ import (
 //go:linkname seededIsIsolated runtime.seededIsIsolated
 func seededIsIsolated() bool
 
-// memoryKnown returns the addresses of localhost, and nil for other names.
+// memoryKnown resolves localhost for the simulated network, which is in memory. It returns nil for other names.
 func memoryKnown(network, host string) []IPAddr {
 	if !seededInBubble() || !memoryIsLocalhost(host) {
 		return nil
@@ -27,7 +27,7 @@ func memoryIsLocalhost(name string) bool {
 	return stringsEqualFold(name, "localhost") || stringsEqualFold(name, "localhost.")
 }
 
-// memoryAllowsLookup reports whether a seeded test may look up a name.
+// memoryAllowsLookup reports whether a simulated test may look up a name.
 //
 //go:linkname memoryAllowsLookup
 func memoryAllowsLookup(name string) bool {

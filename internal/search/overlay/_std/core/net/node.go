@@ -42,14 +42,14 @@ type nodeConnection struct {
 	answer   chan uint64 // the kind of frame that replies to the dial
 
 	resumed chan struct{}        // the next reader waits for it; may be nil; in.mu guards it
-	stacks  map[nodeStack][]byte // the texts of the writers' stacks; nil if the host wants none
+	stacks  map[nodeStack][]byte // the texts of the writers' stacks; nil unless the host asks for them
 }
 
 // nodeConnections has the connections to other nodes that are not closed, by their number.
 var nodeConnections = struct {
 	sync.Mutex
 	all    map[uint64]*nodeConnection
-	dialed uint64
+	dialed uint64 // the number of dials so far
 }{all: map[uint64]*nodeConnection{}}
 
 func init() {
@@ -123,7 +123,7 @@ func nodeLookupHost(ctx context.Context, host string) (found []string, err error
 	return found, err
 }
 
-// nodeCanonicalName returns nothing if no node can have the name. No name of a node is an alias.
+// nodeCanonicalName adds a final dot to a name, or returns "" if no node can have it. Nodes have no aliases.
 func nodeCanonicalName(name string) string {
 	switch {
 	case !nodeResolves(name):
@@ -218,11 +218,11 @@ func nodeDeliver(f *shm.Frame, data []byte) {
 	}
 	switch f.Kind {
 	case shm.FrameAccepted, shm.FrameRefused:
-		if f.Port != 0 {
+		if f.Port != 0 { // the host asks for the stack of each write
 			c.stacks = map[nodeStack][]byte{}
 		}
 		c.answer <- f.Kind
-	case shm.FrameTaken:
+	case shm.FrameTaken: // flow control: the peer has read f.Port bytes
 		c.out.mu.Lock()
 		c.out.sent -= int(f.Port)
 		c.out.mu.Unlock()
@@ -243,7 +243,7 @@ func (c *nodeConnection) receive(kind uint64, data []byte) {
 		q.writerClosed = true
 	} else if !closed {
 		if len(q.data) == 0 {
-			c.send(shm.FrameUnread, 1, nil)
+			c.send(shm.FrameUnread, 1, nil) // tells the host that this socket has unread data
 		}
 		// Writes of the host are never split, because the host is not under test.
 		q.arrive(data, c.peer != shm.AddressOf(shm.HostName))
@@ -336,12 +336,12 @@ func nodeDial(ctx context.Context, p memoryPlan) (*netFD, error) {
 
 func (c *nodeConnection) abandonDial() {
 	c.forget()
-	if seededNodeMemory().Realistic {
+	if seededNodeMemory().Realistic { // the host repeats the dial until it gets a reset
 		c.send(shm.FrameReset, 0, nil)
 	}
 }
 
-// nodeReceive takes a datagram, or the reply that one had no receiver.
+// nodeReceive receives a datagram, or the notice that a sent datagram had no receiver.
 func nodeReceive(f *shm.Frame, data []byte) {
 	from, to := nodeEnds(f)
 	memoryNetwork.Lock()

@@ -17,7 +17,7 @@ import (
 type memoryOptions struct {
 	shm.Timeouts
 	reusePort, reuseAddress, onlyIPv6 int64
-	packetInfo4, packetInfo6, segment int64 // options of a UDP socket
+	packetInfo4, packetInfo6, segment int64 // for UDP: IP_PKTINFO, IPV6_RECVPKTINFO and UDP_SEGMENT
 }
 
 // memoryMaxBuffer is the largest buffer that Linux allows by default.
@@ -31,7 +31,7 @@ func memoryDefaults() memoryOptions {
 //go:norace
 func (s *memorySocket) getOptions() memoryOptions { return s.in.options }
 
-// setOptions changes the options. The host runs the timers of connections between nodes, and learns of the change.
+// setOptions changes the options. It sends changed timeouts to the host, which runs the timers of connections.
 //
 //go:norace
 func (s *memorySocket) setOptions(change func(*memoryOptions)) error {

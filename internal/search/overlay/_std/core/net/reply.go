@@ -7,11 +7,11 @@ import (
 	"runtime"
 )
 
-// nodePauses has a channel for each connection whose reader is paused. nodeConnections guards it.
+// nodePauses has a channel for each connection whose reader is paused. The lock of nodeConnections guards it.
 var nodePauses map[uint64]chan struct{}
 
-// nodePause begins or ends the pause of the goroutine that next reads data from a connection. The connection may be
-// closed meanwhile.
+// nodePause handles a FramePause from the host. With Port 1, it pauses the goroutine that next reads data from the
+// connection; with Port 0, it ends that pause, even if the connection has been closed meanwhile.
 func nodePause(f *shm.Frame) {
 	nodeConnections.Lock()
 	c, resumed := nodeConnections.all[f.Conn], nodePauses[f.Conn]

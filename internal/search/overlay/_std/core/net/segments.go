@@ -1,7 +1,7 @@
 // Added to package net by windtunnel: TCP writes that arrive in two parts.
 //
 // TCP carries a long write in several segments, and a read returns those that have arrived. A write that fits into one
-// segment is never split here: many tests read a few bytes with one Read, and no real network fails them.
+// segment is never split here: many tests read a few bytes with one Read, which works on every real network.
 
 package net
 
@@ -19,13 +19,13 @@ func seededShortRead(got, whole int)
 // memorySegmentSize is the number of bytes in a full TCP segment on Ethernet, with timestamps.
 const memorySegmentSize = 1448
 
-// memorySplits has the positions in a stream at which a read ends although more data follows.
+// memorySplits has the positions in an in-memory TCP stream at which a read ends although more data follows.
 type memorySplits struct {
 	arrived   int64   // the position of the end of the queue's data
 	positions []int64 // ascending
 }
 
-// arrive adds the bytes of one write to those that wait to be read. The queue is locked.
+// arrive appends the bytes of one write to the queue's unread data. The caller holds the queue's lock.
 func (q *memoryQueue) arrive(p []byte, overTCP bool) {
 	if overTCP && len(p) > memorySegmentSize {
 		if first := memoryFirstPart(len(p), seededSplit()); first < len(p) {
@@ -55,7 +55,7 @@ func memoryFirstPart(size int, split uint8) int {
 	return size
 }
 
-// readable returns how many bytes a read into a buffer of a size gets. The queue is locked.
+// readable returns how many bytes a read into a buffer of the given size gets. The caller holds the queue's lock.
 func (q *memoryQueue) readable(size int) int {
 	s, whole := q.splits, min(size, len(q.data))
 	if s == nil {

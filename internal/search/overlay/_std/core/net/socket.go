@@ -39,7 +39,7 @@ func seededNote(line string)
 const (
 	memoryFirstPort  = 20000
 	memoryBuffer     = 64 << 10 // bytes that are sent and not yet read
-	memorySentPoints = 8
+	memorySentPoints = 8        // the scheduling points after each send
 )
 
 // memorySocket is the state of a netFD that is served in memory: a connection, a listener or a datagram socket.
@@ -64,8 +64,8 @@ type memorySocket struct {
 //go:norace
 func (s *memorySocket) isClosed() bool { return s.closed }
 
-// refusesSettings reports whether deadlines, options and shutdowns fail. In replays from the first version of the
-// simulated machine they succeed even after Close, because the recorded delays count the points of these calls.
+// refusesSettings reports whether deadlines, options and shutdowns fail. In replays of failure files from version 1 of
+// the simulator they succeed even after Close, because the recorded delays count the points of these calls.
 func (s *memorySocket) refusesSettings() bool { return s.isClosed() && !seededFirstModel() }
 
 // memoryQueue is what waits to be read: bytes, connections to accept, or datagrams.
@@ -99,7 +99,7 @@ type memoryQueue struct {
 
 type memoryDeadline struct {
 	timer   *time.Timer
-	version int
+	version int // counts the changes of the deadline, so that the timer of a replaced deadline does nothing
 	passed  bool
 }
 
@@ -280,7 +280,7 @@ func (s *memorySocket) close() error {
 	return nil
 }
 
-// setLinger makes close end a connection by an error if sec is 0.
+// setLinger makes close reset the connection if sec is 0.
 func (s *memorySocket) setLinger(sec int) error {
 	if s.refusesSettings() {
 		return poll.ErrNetClosing

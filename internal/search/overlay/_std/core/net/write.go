@@ -84,7 +84,7 @@ func (q *memoryQueue) resetError() error {
 // room returns how many bytes can be written. The queue is locked.
 func (q *memoryQueue) room() int { return q.capacity() - len(q.data) - q.sent }
 
-// add adds written bytes to those that wait to be read, here or at another node. The queue is locked.
+// add queues written bytes for the reader, which is in this process or on another node. The queue is locked.
 func (q *memoryQueue) add(p []byte, overTCP bool) {
 	if q.node == nil {
 		q.arrive(p, overTCP)
@@ -119,7 +119,7 @@ func (q *memoryQueue) awaitTurn() {
 	q.waitingWriters--
 }
 
-// writeInTurn writes, and waits for room. The queue is locked.
+// writeInTurn writes p while no other write to the socket is in progress, and waits for room. The queue is locked.
 func (s *memorySocket) writeInTurn(p []byte, turn *memoryTurn) (n int, err error) {
 	q := s.out
 	for {

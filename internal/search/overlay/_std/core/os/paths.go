@@ -71,8 +71,8 @@ func seededJoin(folder, name string) string {
 
 // seededHandle is the state of a file or a folder that a test has opened.
 type seededHandle struct {
-	hasPoints bool
-	closing   shm.Access
+	hasPoints bool       // operations on the open file are scheduling points
+	closing   shm.Access // whether Close and Seek count as a read or as a write
 
 	mu   sync.Mutex    // guards the reading of entries
 	rest []seededEntry // the entries that were read from the system, and not returned yet
@@ -90,7 +90,7 @@ func (f *File) seededBegin(flag int) {
 	}
 }
 
-// seededSorts makes a folder that RemoveAll has opened list its entries by name.
+// seededSorts is called when RemoveAll has opened a folder. It makes the folder list its entries sorted by name.
 func (f *File) seededSorts() {
 	if seededHasFilePoints() {
 		f.seededHandle = new(seededHandle)
@@ -194,7 +194,7 @@ func (f *File) seededAllEntries(mode readdirMode) (all []seededEntry, _ error) {
 	for _, info := range infos {
 		all = append(all, seededEntry{name: info.Name(), info: info})
 	}
-	if seededIsAboveCopy(f.name, ".") { // Above a private copy, links replace folders; a walk must enter them.
+	if seededIsAboveCopy(f.name, ".") { // Links stand in for the folders beside the repository's copy, so follow them.
 		for i, e := range all {
 			if info, err := statNolog(joinPath(f.name, e.name)); err == nil {
 				all[i] = seededEntry{name: e.name, info: info}

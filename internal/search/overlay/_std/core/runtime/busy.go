@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: what a busy machine does besides delaying goroutines that synchronise.
+// Added to package runtime by windtunnel: delays before readings of the clock, and garbage collections in delays.
 
 package runtime
 
@@ -15,8 +15,8 @@ const seededMaxCollections = 4
 // program would then also count what seededCollect allocates.
 var seededCountsAllocations bool
 
-// seededClockPoint is called before the program reads the clock, also to set a timer. The simulated sockets
-// and files read the clock within operations that must not be interrupted.
+// seededClockPoint adds a point, at which the goroutine can be delayed, before it reads the clock or sets a timer.
+// Calls from the simulated sockets and files get no point, because their operations must not be interrupted.
 func seededClockPoint() {
 	gp := getg()
 	if seeded.run.Flags&shm.FlagClockPoints == 0 || seeded.run.Started == 0 || seededNode != nil || gp != gp.m.curg {
@@ -29,7 +29,7 @@ func seededClockPoint() {
 	}
 }
 
-// seededCollectInDelay is called when the delay of a goroutine begins.
+// seededCollectInDelay collects garbage when the delay of a goroutine begins, if the run's flags ask for that.
 func seededCollectInDelay() {
 	run := seeded.run
 	if run.Flags&shm.FlagCollects != 0 && run.Collections < seededMaxCollections && seededNode == nil &&

@@ -1,9 +1,9 @@
-// Added to package runtime by windtunnel: the guard of files, for systems whose kernel cannot limit writes. It ends a
-// process that is about to change a protected path, and lists the changes in a private copy. See package writes. The
-// file changes.go of each system asks the kernel which files a call reaches.
+// Added to package runtime by windtunnel: the file guard, for systems whose kernel cannot limit writes. It ends a
+// process that is about to change a protected path, and lists what a run changes in its private copy of the repository.
+// See package writes. The file changes.go of each system asks the kernel which files a system call affects.
 //
-// Nothing here allocates, or is a point of the schedule. It runs on the system stack and may have no P, so it stores no
-// pointer outside of that stack.
+// Nothing here allocates, or is a scheduling point. The code runs on the system stack and may have no P, so it stores
+// no pointer outside of that stack.
 
 package runtime
 
@@ -17,9 +17,9 @@ import (
 const seededUnresolved = "a file whose path the system does not tell"
 
 var seededGuardState struct {
-	mu        mutex   // guards the fields, and the buffers in changes.go of each system
-	listed    uintptr // the total size of the entries for changed paths, in bytes
-	temporary [shm.MaxPath]byte
+	mu        mutex             // guards the fields, and the buffers in changes.go of each system
+	listed    uintptr           // the total size of the entries for changed paths, in bytes
+	temporary [shm.MaxPath]byte // a buffer for the resolved path of TMPDIR
 }
 
 //go:linkname seededGuardsFiles
@@ -41,13 +41,13 @@ func seededZoneOf(path string) shm.Zone {
 	return zone
 }
 
-// seededListChange is called before the program changes a path that it is allowed to change.
+// seededListChange is called before an allowed change of a path. It records the path if that is in the private copy.
 func seededListChange(path string) {
 	if seededZoneOf(path) != shm.ZoneCopy {
 		return
 	}
 	seededGuardState.listed += unsafe.Sizeof(shm.Entry{}) + uintptr(len(path))
-	if seededGuardState.listed <= shm.MaxEntries/4 { // The rest is for failures and refusals.
+	if seededGuardState.listed <= shm.MaxEntries/4 { // The remaining space is for failures and refusals.
 		seededRecord(shm.EntryChanged, path, "")
 	} else {
 		seededUses(shm.UsesUnlistedFiles)

@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	seededStepTime  = 1000   // ns that a step takes, so that loops which wait for the clock end
+	seededStepTime  = 1000   // ns that a scheduling step takes, so that loops which wait for the clock end
 	seededReadTime  = 100    // ns that a reading of the clock takes
 	seededPointTime = 100    // ns that a point takes, in a program that runs for long without a step
-	seededMinPeriod = 100e3  // ns between two ticks
+	seededMinPeriod = 100e3  // the least time between two ticks of a Ticker, in ns
 	seededUptime    = 3600e9 // ns that the machine has run when the run begins
 )
 
-func seededNanotime() int64 {
+func seededNanotime() int64 { // the virtual time of the run's bubble; real time outside it
 	if seeded.on {
 		if b := seededOuter(getg().bubble); b != nil {
 			return b.now
@@ -29,7 +29,7 @@ func seededMachineTime() int64 { return seeded.bubble.now + seeded.run.ClockShif
 
 // seededTick makes a reading of the clock take time, unless a timer is due first.
 func seededTick(b *synctestBubble) {
-	if b.seeded.exact != 0 || seededHoldsClock() {
+	if b.seeded.exact != 0 || seededHoldsClock() { // time may pass only while all goroutines wait
 		return
 	}
 	lock(&b.mu)
@@ -74,7 +74,7 @@ func seededOnlyMeasures(function string) bool {
 // seededWallTime returns the wall clock of a goroutine, in ns since 1970.
 func seededWallTime(b *synctestBubble, gp *g) int64 {
 	switch {
-	case seededIsNested(b, gp):
+	case seededIsNested(b, gp): // gp is in a synctest.Test of the program, with its own clock
 		return b.now + b.seeded.shift
 	case seededNode != nil:
 		return seededMachineTime() + seededNode.Skew

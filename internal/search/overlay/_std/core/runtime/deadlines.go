@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	seededMinDeadline  = shm.MinStallTime << (shm.Stalls - 1) // ns; stalls cover shorter timers
-	seededMaxDeadline  = 600e9                                // ns; later timers stand for "never"
+	seededMinDeadline  = shm.MinStallTime << (shm.Stalls - 1) // ns; fixed-length delays outlast shorter timers
+	seededMaxDeadline  = 600e9                                // ns; longer timers are taken to never fire
 	seededMaxAncestors = 3                                    // The timers of this many ancestors concern a goroutine.
 )
 
@@ -140,7 +140,7 @@ func (d seededDeadline) tag() uint8 {
 	return uint8(1 + d.timer%255)
 }
 
-// seededCanHold reports whether a goroutine can be delayed until a timer now.
+// seededCanHold reports whether a goroutine can now be held, that is, delayed until a timer fires.
 func seededCanHold(gp *g) bool { return !seededDeadlines.taken && seededNextDeadline(gp).timer != 0 }
 
 // seededHold delays a goroutine until its next deadline, and adds the length to the record of that delay.

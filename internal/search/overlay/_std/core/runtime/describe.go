@@ -7,7 +7,7 @@ import (
 	"internal/runtime/sys"
 )
 
-// seededTaken is a delay that took place, or an event.
+// seededTaken is the record of a delay that took place, or of a scheduling point that a goroutine has passed.
 type seededTaken shm.Point
 
 // seededTake records a delay.
@@ -32,8 +32,8 @@ func (t *seededTaken) fill(gp *g, b *synctestBubble, point uint32, kind uint64, 
 	}
 }
 
-// describe writes what the goroutine runs, and its stack. For point 0, that is the stack of the goroutine that started
-// it.
+// describe writes the function that the goroutine runs, and its stack. Point 0 is the goroutine's start; there it
+// writes the stack of the goroutine that started it.
 func (t *seededTaken) describe(gp *g, point uint32, pc, sp uintptr) {
 	t.write(funcname(findfunc(gp.startpc)))
 	var stack unwinder

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: tests that use Docker.
+// Added to package runtime by windtunnel: support for tests that use Docker.
 //
 // With a simulated Docker, its client libraries have no scheduling points. They are not under test, and synchronise so
 // often that they would get most delays and fill the reports.
@@ -82,8 +82,8 @@ func seededSkipsPoint(gp *g) bool {
 	return true
 }
 
-// seededServesClient reports whether a new goroutine works only for a client. Other goroutines that start during a
-// client's call later work for the test, such as the goroutine of a connection pool that a callback opens.
+// seededServesClient reports whether a new goroutine works only for a Docker client. Not every goroutine that starts
+// during a client's call does: a callback may open a connection pool that the test uses later.
 func seededServesClient(gp, starter *g) bool {
 	if !seededHasDocker() {
 		return false
@@ -93,7 +93,7 @@ func seededServesClient(gp, starter *g) bool {
 	return seededIsClientFunction(name) || isNetwork && (starter.seeded.inClient || starter.seeded.ofClient)
 }
 
-// seededSeeks notes that the program has looked for a server at a port of localhost, and has not been given one.
+// seededSeeks records that the program has tried to reach a port of localhost at which no server is provided.
 //
 //go:linkname seededSeeks
 func seededSeeks(port int) {

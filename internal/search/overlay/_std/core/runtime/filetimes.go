@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	seededFiles    = 1 << 14
+	seededFiles    = 1 << 14 // the number of slots in seededChanges
 	seededDay      = 24 * 3600 * 1e9
 	seededFileTick = 20e6 // ns by which the time of a file may be earlier than the clock
 )
@@ -29,7 +29,7 @@ const seededSet = 1<<64 - 1
 
 var seededRealStart int64 // when the program began, in real time
 
-func seededFileOf(device, inode uint64) (f *seededFile, known bool) {
+func seededFileOf(device, inode uint64) (f *seededFile, known bool) { // returns the file's slot
 	f = &seededChanges[seededHash(0, device, inode)%seededFiles]
 	return f, f.device == device && f.inode == inode
 }

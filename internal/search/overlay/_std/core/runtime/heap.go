@@ -50,9 +50,9 @@ func seededCollect() {
 	gp.stackguard0 = gp.stack.lo + stackGuard
 }
 
-// seededGC replaces runtime.GC, during which Go lets other goroutines run. With shm.FlagBlockingGC, seededGC also does,
-// and first lets delayed finalizers run. Collections take no virtual time, so a finalizer could otherwise stay delayed
-// through any number of collections.
+// seededGC replaces runtime.GC. The real runtime.GC lets other goroutines run meanwhile. With shm.FlagBlockingGC,
+// seededGC does so too, and first lets delayed finalizers run. Collections take no virtual time, so a finalizer could
+// otherwise stay delayed through any number of collections.
 func seededGC() {
 	const maxTurns = 100 // A finalizer may spin.
 	gp := getg()
@@ -93,7 +93,7 @@ func seededWakeFinalizers() {
 	}
 }
 
-func seededMapped(n uintptr) {
+func seededMapped(n uintptr) { // called when the heap maps n more bytes; enforces the memory limit
 	if !seededHoldsGC() {
 		return
 	}

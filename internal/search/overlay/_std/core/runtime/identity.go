@@ -8,7 +8,7 @@ import _ "unsafe"
 type seededG struct {
 	id     uint32 // see seededIdentify
 	parent uint32 // the id of the goroutine that has started it, or 0
-	// These are counters, which start at the beginning of the test.
+	// These count, from the start of the test, the goroutines and timers it has created, its points and random draws.
 	children uint32
 	timers   uint32
 	points   uint32
@@ -18,11 +18,11 @@ type seededG struct {
 	rank     uint32 // if not 0, it runs only while no goroutine with a lower rank can
 	exempt   bool   // never delayed, and its points are not recorded; its children inherit this
 	runner   bool   // it starts the tests, and is never delayed
-	included bool   // not exempt any more, because package reflect has called a function of the test
-	nested   bool   // see seededNested; its children inherit this
+	included bool   // it was exempt, until package reflect called a function of the test
+	nested   bool   // it runs within a synctest.Test of the program; its children inherit this
 	inClient bool   // its latest operation was within a call of a Docker client
-	ofClient bool   // see seededServesClient
-	unlocks  bool   // it is in seededUnlocked
+	ofClient bool   // it works only for a Docker client; see seededServesClient
+	unlocks  bool   // it is at the point of a Mutex.Unlock; see seededUnlocked
 	long     bool   // its delay is a long stall, whose time passes even if no timer fires
 
 	// The goroutine is delayed until the step in delayed. Undelayed goroutines run first, then delayed goroutines in
@@ -39,8 +39,8 @@ type seededTimer struct {
 }
 
 const (
-	seededInnerTimer  = 1 << 30 // marks a timer that was made in an inner bubble
-	seededNestedTimer = 1 << 31 // marks a timer that was made in seededNested
+	seededInnerTimer  = 1 << 30 // marks a timer that was made in a synctest bubble inside the run's own bubble
+	seededNestedTimer = 1 << 31 // marks a timer that was made by a goroutine with seededG.nested
 )
 
 func (t seededTimer) isInner() bool { return t.fired&seededInnerTimer != 0 }
@@ -96,8 +96,8 @@ func seededIdentify(gp *g, b *synctestBubble) {
 	}
 }
 
-// seededNamesNext lets the number of the next goroutine that the caller starts follow from the name of its test. The
-// delays of a test then still fit when some of the tests before it are left out.
+// seededNamesNext derives the ID of the next goroutine that the caller starts from the name of a test. The delays of a
+// test then still fit when some of the tests before it are left out.
 //
 //go:linkname seededNamesNext
 func seededNamesNext(test string) {

@@ -24,7 +24,7 @@ func seededLocalBegin() {
 	}
 }
 
-// seededLocalMark sets a time of shm.Local to now, unless it is set.
+// seededLocalMark sets a timestamp field of shm.Local to the virtual time, unless the field is set already.
 //
 //go:linkname seededLocalMark
 func seededLocalMark(moment *uint64) {

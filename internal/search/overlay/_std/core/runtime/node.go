@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	seededNodePolls = 1e6   // ns between two checks of work that runs in real time
+	seededNodePolls = 1e6   // ns between two checks for work that other processes do in real time
 	seededNodeWatch = 100e3 // µs between two checks by the monitor thread
 
-	seededNodeProcessors = 2
+	seededNodeProcessors = 2 // what NumCPU returns on a node
 )
 
 var seededNode *shm.Node // nil if this process is not a node

@@ -11,8 +11,8 @@ const seededMaxBusy = 3e6
 // seededIdleAt is the node's count of operations at the end of the latest window in which no goroutine was runnable.
 var seededIdleAt uint64
 
-// seededWatchPolling is called at the end of each window. If the node has been busy for long, it gives the host the
-// stack of the runnable goroutine with the most operations.
+// seededWatchPolling is called at the end of each window of virtual time that the host grants. If the node has been
+// busy for long, it gives the host the stack of the runnable goroutine with the most operations.
 func seededWatchPolling(b *synctestBubble) {
 	var busiest *g
 	for slot := range b.seeded.runnable.used {

@@ -15,7 +15,7 @@ import (
 const seededMaxLogged = 64
 
 var seededLog struct {
-	// stacks finds a stack in the log by its hash. An entry replaces another one with the same index.
+	// stacks finds a stack in the log by its hash. A new entry replaces any entry with the same index.
 	stacks [1 << 14]struct {
 		hash  uint64
 		stack uint32
@@ -32,7 +32,7 @@ func seededLogs() bool { return seeded.run.Flags&shm.FlagOperations != 0 && seed
 // seededLogEntry adds an entry, and returns it for the caller to complete.
 func seededLogEntry(gp *g, action shm.Action) *shm.Operation {
 	log, b := &seeded.run.Operations, seeded.bubble
-	if action == shm.IsDelayed && log.EarlyEnd == 0 {
+	if action == shm.IsDelayed && log.EarlyEnd == 0 { // after half a ring more, keep Early and write to Late
 		log.EarlyEnd = log.Total + shm.MaxOperations/2
 	}
 	entry := &log.Early[log.Total%shm.MaxOperations]

@@ -14,8 +14,8 @@ import (
 
 const (
 	seededMaxHeld    = 100_000 // the most steps and clock readings that take no time; a loop may wait for the clock
-	seededProcDraws  = 1 << 24 // random numbers that are set aside for a package that reads /proc
-	seededMaxSettled = 100     // steps of the goroutines that such a package leaves runnable
+	seededProcDraws  = 1 << 24 // how far the counter of random draws jumps after a package has read /proc
+	seededMaxSettled = 100     // how often the initialiser yields to goroutines that the package has started
 )
 
 // seededPackage is the state of the package that is being initialised.
@@ -24,7 +24,7 @@ var seededPackage struct {
 	readsProc   bool
 	held        int // steps and readings of the clock since the package began to read /proc
 
-	// These are the values of the counters when the package began to read /proc.
+	// The counters of points, mapped heap bytes and random draws when the package began to read /proc.
 	points, mapped uint64
 	draws          uint32
 }
@@ -75,7 +75,7 @@ func seededHoldsClock() bool {
 	return seededPackage.held <= seededMaxHeld
 }
 
-// seededForgetProc is called at the end of a package that has read /proc.
+// seededForgetProc undoes the effects of reading /proc on the run, when the package's initialisation ends.
 func seededForgetProc() {
 	p := &seededPackage
 	// Which other goroutines have run so far depends on the varying work in /proc, so let all of them run now.
@@ -87,6 +87,6 @@ func seededForgetProc() {
 	}
 	seeded.run.Points, seeded.mapped = p.points, p.mapped
 	p.initialiser.seeded.draws = p.draws + seededProcDraws
-	// The package may belong to a Docker client, so reset the count of client operations, too.
+	// The package may be a Docker client, whose operations are counted apart from points. Reset that count, too.
 	p.readsProc, seededClientOperations = false, 0
 }

@@ -55,7 +55,7 @@ func seededFilePoint(operation string, access shm.Access, name, second string) {
 	}
 }
 
-// seededPathObjects returns the object that stands for a path and, with changesFolder, the object of its folder.
+// seededPathObjects returns the ID by which points identify a path and, with changesFolder, the ID of its folder.
 func seededPathObjects(name string, changesFolder bool) (file, folder uint64) {
 	_, path := seededPortablePath(name)
 	end := len(path)
@@ -69,7 +69,7 @@ func seededPathObjects(name string, changesFolder bool) (file, folder uint64) {
 }
 
 // seededPortablePath returns the clean path of a name, which is valid until the next call. If the path lies in a folder
-// whose name differs between runs, start replaces that folder.
+// whose name differs between runs, path is relative to it, and start is its placeholder, such as "$TMPDIR".
 func seededPortablePath(name string) (start, path string) {
 	path, isTemporary := seededLocate(name)
 	if isTemporary {
@@ -84,8 +84,8 @@ func seededPortablePath(name string) (start, path string) {
 	return "", path
 }
 
-// seededVisitPaths records a shm.Visit for each object of an operation. Visit.Site includes the operation, so each step
-// of os.WriteFile has its own site, as does the cleanup of t.TempDir, which has no line of the module.
+// seededVisitPaths records a shm.Visit (a point and its code site) for each object of an operation. The site includes
+// the operation, so each step of os.WriteFile has its own, as has the cleanup of t.TempDir, which has no module line.
 func seededVisitPaths(gp *g, frame uintptr, operation string, access shm.Access, objects *[shm.MaxObjects]uint64) {
 	v, _ := seededVisitAt(gp, frame)
 	v.Site = (v.Site*62+v.Dependency)*62 + seededLineHash(operation, 0)

@@ -10,7 +10,7 @@ import (
 	"unsafe"
 )
 
-// seededMaxPlaceFrames bounds the search for a place: a point's two innermost lines outside of the standard library.
+// seededMaxPlaceFrames bounds the search for a place: the two innermost non-standard-library lines of a point's stack.
 const seededMaxPlaceFrames = 24
 
 // seededLine is a line outside of the standard library. The zero value stands for none.
@@ -19,13 +19,13 @@ type seededLine struct {
 	number uint64
 }
 
-// seededPlaceCall is what a return address adds to a place. Inlining may give it several lines.
+// seededPlaceCall is what one return address on a stack contributes to a place. Inlining may give it several lines.
 type seededPlaceCall struct {
 	pc    uintptr
 	lines [2]seededLine
-	pool  bool // The contents of a sync.Pool depend on the collector.
+	pool  bool // The call is in sync.Pool, whose contents depend on the collector, so it is no place.
 	// locked says that the code may hold a lock that the delivery of network frames needs. A hold there would keep the
-	// node from ending its window of virtual time.
+	// node from finishing the interval of virtual time that the host has let it run.
 	locked bool
 	sent   bool // The call follows a write to a socket, so package net holds no lock.
 }
@@ -36,7 +36,7 @@ var seededPlaces struct {
 	index [2 * shm.MaxPlaces]uint16 // a hash table of positions in all, from 1
 	all   [shm.MaxPlaces]struct {
 		lines      [2]seededLine
-		first, end uint16 // No hold outside of this range waits for the place.
+		first, end uint16 // The planned holds that wait for this place have indexes in this range.
 	}
 }
 

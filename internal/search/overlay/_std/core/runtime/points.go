@@ -20,7 +20,7 @@ func seededMayDraw() bool {
 	return run.Started != 0 && run.Taken < shm.MaxDelays && (run.MaxSteps == 0 || seededUsed() <= run.MaxSteps/2)
 }
 
-// seededKind returns the kind of delay for a goroutine's point, or 0.
+// seededKind returns the kind of delay for a goroutine's n-th point, or 0. Point 0, its start, gets a rank instead.
 func seededKind(gp *g, point uint32) uint64 {
 	if !seededMayDelay(gp) {
 		return 0
@@ -32,7 +32,7 @@ func seededKind(gp *g, point uint32) uint64 {
 			break
 		}
 		gp.seeded.given = uint32(at) + 1
-		// At point 0, Kind is a rank, which must not be mistaken for shm.Deadline if it has the same value.
+		// At point 0, Kind is a rank (a scheduling priority), which must not be mistaken for shm.Deadline.
 		isRank := point == 0 && !seededThirdModel()
 		if given.Point == uint64(point) && (isRank || given.Kind != shm.Deadline || seededCanHold(gp)) {
 			return given.Kind
@@ -77,7 +77,7 @@ func seededSignals(object uintptr) { seededPointAt(object, shm.Signals, nil, 0) 
 //go:linkname seededAwaits
 func seededAwaits(object uintptr) { seededPointAt(object, shm.Awaits, nil, 0) }
 
-// seededAddedPoint is a point, except in replays of failures from the first three versions of the simulated machine.
+// seededAddedPoint is a point, except in replays of failures stored by simulation versions 1 to 3 (seededThirdModel).
 //
 //go:linkname seededAddedPoint
 func seededAddedPoint(object uintptr, writes bool) {
@@ -86,10 +86,10 @@ func seededAddedPoint(object uintptr, writes bool) {
 	}
 }
 
-// seededFormerPoint is a point only in replays of failures from older versions of the simulated machine.
+// seededRemovedPoint is a point only in replays of failures that were stored by simulation versions 1 to 3.
 //
-//go:linkname seededFormerPoint
-func seededFormerPoint(object uintptr, writes bool) {
+//go:linkname seededRemovedPoint
+func seededRemovedPoint(object uintptr, writes bool) {
 	if seeded.on && seededThirdModel() {
 		seededPointAt(object, seededAccess(writes), nil, 0)
 	}
@@ -185,7 +185,7 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 	}
 }
 
-// seededGivesWay gives a goroutine a delay of a kind, unless that is 0. It reports whether others may run first.
+// seededGivesWay delays a goroutine as kind says, unless kind is 0. It reports whether other goroutines may run first.
 func seededGivesWay(gp *g, b *synctestBubble, kind uint64) bool {
 	switch {
 	case kind == shm.Yield:

@@ -5,22 +5,22 @@ package runtime
 import shm "internal/goos"
 
 const (
-	seededStepPoints = 64    // this many points count as one step toward a test's step limit
+	seededStepPoints = 64    // this many points count as one step (a goroutine's turn) toward the step limit
 	seededMaxYield   = 30000 // the most steps for which a delay lets other goroutines run
 	// At most this many delays last for seededMaxYield steps. Beside polling loops, more would use up all steps.
 	seededMaxExpired = 8
 	seededMinYield   = 100   // steps; the limit of later delays
 	seededMaxRanked  = 20000 // steps of the run after which no goroutine has a rank (a lowered priority)
 
-	seededStepsAfterFailure = 2000
-	seededTimeAfterFailure  = 600e9 // ns; the default timeout of go test
+	seededStepsAfterFailure = 2000  // A failed test is ended once it has run for this many more steps,
+	seededTimeAfterFailure  = 600e9 // and for this many more ns, the default timeout of go test.
 )
 
 // seededYielded is the seededG.place, or priority, of a goroutine that waits until no other goroutine can run.
 const seededYielded = shm.MaxRank + 1
 
-// seededEnqueue adds a runnable goroutine to its bubble's queue. The bubble's root is never in the queue: it runs while
-// all other goroutines wait.
+// seededEnqueue adds a runnable goroutine to the queue of its synctest bubble. The bubble's root goroutine is never in
+// the queue: it runs while all other goroutines wait.
 func seededEnqueue(gp *g) {
 	b := seeded.bubble
 	if gp.seeded.id == 0 {
@@ -49,7 +49,7 @@ func seededEnqueue(gp *g) {
 // seededUsed returns the step count against which delays expire. Points count, too: a goroutine that polls without
 // blocking passes a thousand points per step, and would otherwise use up the test's budget during a single delay.
 func seededUsed() uint64 {
-	if seededFirstModel() {
+	if seededFirstModel() { // a replay of a stored failure from an early release, which counted only steps
 		return seeded.run.Steps
 	}
 	return seeded.run.Steps + seeded.run.Points/seededStepPoints
@@ -91,7 +91,7 @@ func seededDequeue() *g {
 	if b.seeded.runnable.empty() {
 		return nil
 	}
-	if b.seeded.exact == 0 {
+	if b.seeded.exact == 0 { // exact is nonzero within a synctest.Test of the program
 		seededPassTime(b)
 	}
 	if run.Started == 0 {
@@ -165,7 +165,7 @@ func seededPick(b *synctestBubble) *g {
 		}
 		lock(&b.mu)
 		next := b.timers.wakeTime()
-		fires := next > 0 && next <= first.seeded.place && (b.seeded.exact == 0 || next <= b.now)
+		fires := next > 0 && next <= first.seeded.place && (b.seeded.exact == 0 || next <= b.now) // place is a time
 		if fires {
 			b.now = max(b.now, next)
 		} else if first == seededDeadlines.held.ptr() || first.seeded.long && b.seeded.exact == 0 {

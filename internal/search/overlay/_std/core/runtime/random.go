@@ -65,7 +65,7 @@ func seededProgramRand() uint64 {
 	return rand()
 }
 
-// seededNoteSeed is called when the program seeds a generator, which it often does with the time.
+// seededNoteSeed is called when the program seeds a generator. If it has read the clock, that counts as a random draw.
 //
 //go:linkname seededNoteSeed
 //go:nosplit

@@ -156,7 +156,7 @@ func seededCrashes(value any) {
 	seededRecord(shm.EntryPanic, "", "")
 }
 
-// seededUses adds to Records.Uses.
+// seededUses records that the process has used some features, such as goroutines or its testdata folder.
 //
 //go:linkname seededUses
 //go:nosplit

@@ -27,7 +27,7 @@ var seeded struct {
 	watchedAt  int64           // when it saw that change, in ns of real time
 	watchedCPU int64           // the CPU time that the process had used a second later, in ns
 	watchdogOn bool
-	startEnded bool
+	startEnded bool   // the start, which is all that runs before the first test, is over
 	expired    uint64 // delays that hit their step limit because other goroutines stayed runnable
 	preempted  uint32 // the goroutine that is about to give way at a point; 0: none
 
@@ -101,7 +101,7 @@ func seededIsRoot(gp *g) bool { return seeded.on && gp.bubble != nil && gp == se
 // seededIsMain reports whether a function is seededMain, whose goroutine does not count as a system goroutine.
 func seededIsMain(f funcInfo) bool { return funcname(f) == "runtime.seededMain" }
 
-func seededBubbleStart(b *synctestBubble) {
+func seededBubbleStart(b *synctestBubble) { // called for each new bubble; the first holds the whole program
 	if !seeded.on {
 		return
 	}
@@ -176,8 +176,8 @@ func seededEnd() {
 	run.Left = uint64(max(b.total-b.seeded.others, 0))
 }
 
-// seededJoins reports whether a new goroutine of the runtime is part of the program: it runs finalizers or cleanups, or
-// lets a node run.
+// seededJoins reports whether a new goroutine of the runtime joins the program's bubble: it runs finalizers or
+// cleanups, or it is seededServe, through which the host controls a node of a cluster.
 func seededJoins(gp *g) bool {
 	return seeded.on && (seededRunsFinalizers(gp) || funcname(findfunc(gp.startpc)) == "runtime.seededServe")
 }
@@ -204,7 +204,7 @@ func seededNote(line string) {
 //go:linkname seededOn
 func seededOn() bool { return seeded.on }
 
-// seededFirstModel reports whether the run replays a failure from the first version (model) of the simulated machine.
+// seededFirstModel reports whether the run replays a failure from version 1 of the simulated machine ("first model").
 //
 //go:linkname seededFirstModel
 func seededFirstModel() bool { return seeded.on && seeded.run.Flags&shm.FlagFirstModel != 0 }

@@ -22,7 +22,7 @@ func seededSelection() string {
 	return unsafe.String(&seeded.run.Server.Selection[0], seeded.run.Server.SelectionLen)
 }
 
-// seededNoteStartGoroutine is called for each new goroutine of the start.
+// seededNoteStartGoroutine is called for each new goroutine of the start. It notes if the program itself starts any.
 func seededNoteStartGoroutine(gp *g) {
 	function := funcname(findfunc(gp.startpc))
 	if !stringslite.HasPrefix(function, "runtime.") && !stringslite.HasPrefix(function, "os/signal.") {
@@ -64,8 +64,8 @@ func seededEndStart() {
 	}
 }
 
-// seededSetLateVariable overwrites an environment variable in place, which needs neither a point nor an allocation.
-// Package syscall shares the bytes.
+// seededSetLateVariable sets the environment variable that the host supplies after the start. It overwrites the value
+// in place, which needs neither a scheduling point nor an allocation. Package syscall shares the bytes, and sees it.
 func seededSetLateVariable() {
 	late := unsafe.String(&seeded.run.Server.Variable[0], seeded.run.Server.VariableLen)
 	name := late[:stringslite.IndexByte(late, '=')+1]

@@ -13,7 +13,7 @@ import (
 	_ "unsafe"
 )
 
-// seededIdleReasons has the waits during which the time of the outer bubble passes, besides the durable ones.
+// seededIdleReasons has the waits, besides Go's durably blocking ones, during which the outer bubble's time passes.
 var seededIdleReasons = [len(waitReasonStrings)]bool{
 	waitReasonChanReceive: true, waitReasonChanSend: true, waitReasonSelect: true,
 	waitReasonSyncMutexLock: true, waitReasonSyncRWMutexRLock: true, waitReasonSyncRWMutexLock: true,
@@ -95,8 +95,8 @@ func seededResetTime(t *timer, when int64) int64 {
 	return min(when, maxWhen-uptimeToEpoch) + uptimeToEpoch
 }
 
-// seededCondReason returns the reason for which the caller of sync.Cond.Wait waits. Sockets in memory use a Cond, but
-// waiting for a socket is not durable, and any goroutine may end it.
+// seededCondReason returns the reason for which the caller of sync.Cond.Wait waits. The simulated sockets use a Cond,
+// but a wait for a socket is not durably blocking in the sense of synctest, and any goroutine may end it.
 func seededCondReason() waitReason {
 	if b := getg().bubble; b != nil && b.seeded.inner && stringslite.HasPrefix(seededCaller(), "net.") {
 		return waitReasonIOWait
@@ -109,7 +109,7 @@ func seededMayNotWake(gp *g) bool {
 	return seededVisible(gp.bubble) != nil && getg().bubble != gp.bubble && gp.waitreason != waitReasonIOWait
 }
 
-// seededOutsideBubble calls f outside of an inner bubble, because its timers and channels simulate the kernel.
+// seededOutsideBubble calls f outside of an inner bubble, because f's timers and channels simulate the kernel.
 //
 //go:linkname seededOutsideBubble
 func seededOutsideBubble(f func()) {

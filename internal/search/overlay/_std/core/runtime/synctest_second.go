@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: synctest.Test in replays from versions 1 and 2 of the simulated machine.
-// There it is part of the program's bubble. Its clock begins in 2000, and moves only while all goroutines wait.
+// Added to package runtime by windtunnel: synctest.Test in replays of failure files from simulator versions 1 and 2.
+// There it is nested in the program's bubble. Its clock begins in 2000, and moves only while all goroutines wait.
 
 package runtime
 
@@ -10,7 +10,7 @@ const seededNestedEpoch = 946684800e9 // midnight UTC on 2000-01-01
 func seededNested(b *synctestBubble, f func()) {
 	gp := getg()
 	wasNested := gp.seeded.nested
-	for b.seeded.exact != 0 && !wasNested {
+	for b.seeded.exact != 0 && !wasNested { // exact counts the calls of seededNested in progress
 		if b.seeded.turn == nil {
 			b.seeded.turn = make(chan struct{})
 		}
@@ -45,7 +45,7 @@ func seededNestedRunnable(b *synctestBubble) bool {
 	return false
 }
 
-// seededIsNested reports whether a goroutine has the clock of a synctest.Test. Nil stands for the timer that fires.
+// seededIsNested reports whether gp has the clock of a synctest.Test. If gp is nil, it asks about the firing timer.
 func seededIsNested(b *synctestBubble, gp *g) bool {
 	if b.seeded.exact == 0 {
 		return false

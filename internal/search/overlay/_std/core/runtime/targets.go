@@ -9,7 +9,7 @@ import (
 )
 
 var seededTargets struct {
-	taken [shm.MaxTargets]uint64
+	taken [shm.MaxTargets]uint64 // the number of delays that each target has drawn
 	// cache has the results of seededSpansAt, by the hash of the address.
 	cache [1 << 10]struct {
 		pc    uintptr
@@ -22,8 +22,8 @@ func seededHasTargets(gp *g) bool {
 	return seeded.run.Targets[0].Every != 0 && seededMayDelay(gp) && seededMayDraw()
 }
 
-// seededTargetKind returns the kind of delay that a target draws for a goroutine's point, or 0. frame is the frame
-// pointer of its stack or, for point 0, of the stack of the goroutine that starts it. It runs on the system stack.
+// seededTargetKind returns the kind of delay that a target draws at a goroutine's point, or 0. Point 0 is its start.
+// frame is its frame pointer or, for point 0, its parent's. The function runs on the system stack.
 func seededTargetKind(gp *g, point uint32, frame uintptr) uint64 {
 	for i := range seeded.run.Targets {
 		t := &seeded.run.Targets[i]
@@ -49,7 +49,7 @@ func seededIsAtTarget(target int, frame uintptr) bool {
 	return missing == 0
 }
 
-// seededSpansAt returns two bits for each target, which say whether a return address is within its spans.
+// seededSpansAt returns two bits for each target, which say whether a return address is in its two line ranges (spans).
 func seededSpansAt(pc uintptr) uint32 {
 	known := &seededTargets.cache[(pc^pc>>10)%uintptr(len(seededTargets.cache))]
 	if known.pc == pc {

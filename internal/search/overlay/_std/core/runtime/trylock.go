@@ -39,7 +39,7 @@ func seededUnlocked(mutex uintptr) {
 	seededDropHolder(0, gp.goid)
 }
 
-// seededAddHolder is called before a delay at that point is recorded.
+// seededAddHolder is called before a delay in Unlock is recorded. For half of the kinds of delay, gp becomes a holder.
 func seededAddHolder(gp *g, mutex uintptr, kind uint64) {
 	h, taken := &seededHolders, seeded.run.Taken
 	if kind%2 == shm.Yield%2 && h.count < len(h.all) && taken < shm.MaxDelays && !seededThirdModel() {

@@ -1,7 +1,7 @@
-// Added to package runtime by windtunnel: resolving file names to paths. See shm.View.
+// Added to package runtime by windtunnel: resolving file names to paths in the run's view of the files; see shm.View.
 //
-// Nothing here is a point of the schedule, or allocates unless the run has a copy of the repository. Paths are resolved
-// lexically, on the system stack. The guard against writes does not rely on these paths.
+// Nothing here is a scheduling point. Nothing allocates unless the run has a private copy of the repository. Paths are
+// resolved lexically, on the system stack. The guard against writes to the user's files does not rely on these paths.
 
 package runtime
 
@@ -13,10 +13,10 @@ import (
 const seededSeparator = '/' + shm.IsWindows*('\\'-'/')
 
 var seededView struct {
-	hasMoved  bool // the working directory has changed to folder
+	hasMoved  bool // The working directory has changed. It is now folder[:folderLen].
 	folderLen int
 
-	folder, path, temporary [shm.MaxPath]byte
+	folder, path, temporary [shm.MaxPath]byte // path and temporary are scratch space.
 }
 
 // seededPlainZones says where a process may write if it has the guard against writes, but no seeded scheduler.
@@ -54,8 +54,8 @@ func seededLocate(name string) (path string, isTemporary bool) {
 	return path, own != "" && shm.IsBelow(path, seededResolveIn(&seededView.temporary, own))
 }
 
-// seededIsAboveCopy reports whether a name, joined with another, is a folder above the copy of the repository. The
-// other entries of such a folder are links, which stand in for the files and folders beside the repository.
+// seededIsAboveCopy reports whether the path name/joined is a folder above the copy of the repository. The other
+// entries of such a folder are links, which stand in for the files and folders beside the repository.
 //
 //go:linkname seededIsAboveCopy
 func seededIsAboveCopy(name, joined string) (is bool) {

@@ -27,8 +27,8 @@ func SeededCover(block uint32) {
 	}
 }
 
-// seededCode is what the code at a return address belongs to. It may be several functions that were inlined. Lines are
-// hashes, innermost first, and 0 stands for none.
+// seededCode says whose code is at a return address, which may belong to several inlined functions. "The module" is the
+// module under test. Lines are stored as hashes, innermost first, and 0 stands for none.
 type seededCode struct {
 	pc         uintptr
 	module     [2]uint32 // the innermost lines of the module
@@ -120,8 +120,8 @@ func seededLineHash(file string, line int) uint32 {
 	return uint32(seededHash(hash, uint64(line), 0)) | 1
 }
 
-// seededVisitAt returns a visit with the lines of a stack, which begins at a frame pointer. It is not ok for an
-// operation that affects no other goroutine of the program.
+// seededVisitAt returns a visit with the lines of a stack, which begins at a frame pointer. ok is false for an
+// operation of a sync.Pool, which affects no other goroutine of the program.
 func seededVisitAt(gp *g, frame uintptr) (v shm.Visit, ok bool) {
 	v = shm.Visit{Goroutine: gp.seeded.id, Point: gp.seeded.points}
 	own, foreign, inTesting := 0, 0, false
@@ -154,8 +154,8 @@ func seededVisitAt(gp *g, frame uintptr) (v shm.Visit, ok bool) {
 	return v, true
 }
 
-// seededModuleObjects has the objects that calls of the module have used within libraries, by their hash. An object
-// replaces another one with the same index.
+// seededModuleObjects is a hash table of the locks, channels and atomics that libraries have used during calls from the
+// module. On a collision, the new object replaces the stored object.
 var seededModuleObjects [1 << 9]uintptr
 
 // seededMatcher is the ID of the goroutine that compares the name of a subtest with -test.run, or 0.

@@ -13,16 +13,16 @@ const (
 	seededOrphanTime = 3e9   // ns to wait for descriptors that only a grandchild process may still use
 	seededLateTime   = 100e6 // ns that other processes have when the test has ended
 	seededPaceTime   = 100e6 // ns; see seededWaits.waited
-	seededLateEvents = 1000  // steps, until events of other processes are noticed although goroutines run
+	seededLateEvents = 1000  // steps after which events of other processes are noticed although goroutines run
 )
 
 // seededWaits is what the program waits for. All times are real.
 var seededWaits struct {
-	poller  int64 // the number of the thread that looks for events, from 1; 0: none
-	calls   uint32
-	started bool  // the program has started a process
-	reached bool  // the program has tried to reach another process
-	ended   int64 // when the test ended; 0: it runs
+	poller  int64  // the number of the thread that looks for events, from 1; 0: none
+	calls   uint32 // the value of syscalltick when seededNotice last polled
+	started bool   // the program has started a process
+	reached bool   // the program has tried to reach another process
+	ended   int64  // when the test ended; 0: it runs
 	// vain counts the waits for a follow-up event that found none. Each halves the next wait. The wait lets goroutines
 	// see the rest of a child's output and its exit at once, but slows a program that talks with a child.
 	vain int

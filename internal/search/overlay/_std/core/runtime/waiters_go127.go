@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the cache of the records of waiting goroutines, until Go 1.27.
+// Added to package runtime by windtunnel: emptying a P's cache of sudogs (waiting goroutines), up to Go 1.27.
 
 //go:build !go1.28
 

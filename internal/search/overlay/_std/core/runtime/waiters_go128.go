@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the cache of the records of waiting goroutines. Go 1.28 has renamed it.
+// Added to package runtime by windtunnel: empties a P's cache of sudogs, which Go 1.28 calls waitingGCache.
 
 //go:build go1.28
 

@@ -16,7 +16,7 @@ import (
 //
 //go:nowritebarrierrec
 func seededWatch(now int64) bool {
-	if !seededHoldsGC() {
+	if !seededHoldsGC() { // False unless a test runs under the seeded scheduler.
 		return false
 	}
 	if progress := seeded.run.Steps + seeded.run.Points + 1; progress != seeded.watched {

@@ -1,4 +1,4 @@
-// Added to package sync by windtunnel: what it needs of the seeded scheduler in package runtime.
+// Added to package sync by windtunnel: the runtime's scheduling points, named by what an operation does to its object.
 
 package sync
 

@@ -1,4 +1,4 @@
-// Added to package testing by windtunnel: what it needs of the seeded scheduler in package runtime.
+// Added to package testing by windtunnel: hooks for the seeded scheduler. Package runtime has the linked functions.
 
 package testing
 
@@ -31,16 +31,16 @@ func seededMatches(begins bool)
 func seededEnd()
 
 //go:linkname seededFirstModel runtime.seededFirstModel
-func seededFirstModel() bool
+func seededFirstModel() bool // the run replays a failure of the first version of the simulation
 
 //go:linkname seededPid runtime.seededPid
-func seededPid() int
+func seededPid() int // the simulated process ID of a cluster's node; otherwise 0
 
 //go:linkname seededLocal runtime.seededLocal
-func seededLocal() *shm.Local
+func seededLocal() *shm.Local // the simulated servers on localhost, or nil
 
 //go:linkname seededLocalMark runtime.seededLocalMark
-func seededLocalMark(moment *uint64)
+func seededLocalMark(moment *uint64) // sets a timestamp of shm.Local to the virtual time, once
 
 // seededMaxParallel is how many subtests run at a time, as with go test on a machine with as many cores.
 const seededMaxParallel = 16

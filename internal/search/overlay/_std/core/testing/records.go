@@ -24,15 +24,15 @@ func seededCalledBy(prefix string) bool
 // seededTest is what these hooks know of a test.
 type seededTest struct {
 	logged   string // its latest message, after FILE:LINE
-	subtests bool
+	subtests bool   // whether it has started a subtest
 }
 
 // seededReported says which of the once-per-test entries the current top-level test has written.
 var seededReported struct{ failed, subtest bool }
 
-func seededRunsMain() { seededRecord(shm.EntryMain, "", "") }
+func seededRunsMain() { seededRecord(shm.EntryMain, "", "") } // called by M.Run
 
-func seededLists(name string) { seededRecord(shm.EntryListed, name, "") }
+func seededLists(name string) { seededRecord(shm.EntryListed, name, "") } // called for each test that -list prints
 
 // seededLogs is called when a test has logged a message. No other goroutine runs between this and the Fail of an Error.
 //
@@ -57,7 +57,7 @@ func seededStarts(t *T) {
 	}
 }
 
-var seededHasParallel bool
+var seededHasParallel bool // whether a parallel subtest has been counted
 
 // seededCountParallel is called for each parallel subtest. It records shm.UsesParallel only from the second one on,
 // because a single parallel subtest runs alone, after its parent.
@@ -86,7 +86,7 @@ func seededFails(c *common) {
 }
 
 //go:norace
-func seededSkips(c *common) {
+func seededSkips(c *common) { // called by SkipNow
 	if seededOn() && c.parent != nil {
 		seededRecord(shm.EntrySkipped, c.name, c.seeded.logged)
 	}

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the calls with which the guard against writes queries the macOS kernel.
+// Added to package runtime by windtunnel: the macOS calls of the guard that keeps a run from changing the user's files.
 
 package runtime
 
@@ -10,13 +10,13 @@ import (
 
 const (
 	seededHere        = ^uintptr(2 - 1) // AT_FDCWD
-	seededAtNoFollow  = 0x20 | 0x800    // with AT_SYMLINK_NOFOLLOW_ANY
-	seededAtFollow    = 0x40
-	seededAtEmptyPath = 0
+	seededAtNoFollow  = 0x20 | 0x800    // AT_SYMLINK_NOFOLLOW and AT_SYMLINK_NOFOLLOW_ANY
+	seededAtFollow    = 0x40            // AT_SYMLINK_FOLLOW
+	seededAtEmptyPath = 0               // macOS has no AT_EMPTY_PATH
 
-	seededOpenExclusive = 0x800
-	seededOpenNoFollow  = 0x100 | 0x200000 // with O_SYMLINK
-	seededOpenUnnamed   = 0
+	seededOpenExclusive = 0x800            // O_EXCL
+	seededOpenNoFollow  = 0x100 | 0x200000 // O_NOFOLLOW and O_SYMLINK
+	seededOpenUnnamed   = 0                // macOS has no O_TMPFILE
 )
 
 // seededGuardFileLibc is seededGuardFileFunction with the options that only macOS has.
@@ -67,10 +67,10 @@ func seededOpenFolder(folder, name uintptr) (fd, errno uintptr) {
 	return fd, errno
 }
 
-// seededOpenBehindLink opens nothing, because on macOS the text of a link always names its target.
+// seededOpenBehindLink opens nothing. Only Linux has links, in /proc, whose text does not name their target.
 func seededOpenBehindLink(folder, name uintptr) (fd uintptr, ok bool) { return 0, false }
 
-func seededAskLink(folder, name uintptr, text *[shm.MaxPath]byte) (n, errno uintptr) {
+func seededAskLink(folder, name uintptr, text *[shm.MaxPath]byte) (n, errno uintptr) { // reads a symbolic link
 	readlinkat := abi.FuncPCABI0(seededReadlinkat_trampoline)
 	return seededLibc(readlinkat, folder, name, uintptr(unsafe.Pointer(text)), shm.MaxPath)
 }

@@ -8,10 +8,10 @@ import (
 	"unsafe"
 )
 
-// The system does not tell whether a thread waits for an event or for a CPU, so a call gets more time than on Linux.
-const seededMaxCall = 2e9
+// seededMaxCall is how long a system call may block before other goroutines may run.
+const seededMaxCall = 2e9 // ns; longer than on Linux, because the thread may only be waiting for a CPU
 
-func seededSleeps(thread uint64) bool { return true }
+func seededSleeps(thread uint64) bool { return true } // macOS cannot tell a wait for an event from one for a CPU
 
 // seededCPUTime returns the ns that the process has used.
 //
@@ -24,7 +24,7 @@ func seededCPUTime() int64 {
 }
 func seededCPUTime_trampoline()
 
-// seededSocketFunctions can reach a server. Packages syscall and golang.org/x/sys/unix name their trampolines alike.
+// seededSocketFunctions are the libc calls that can reach a server, as syscall and x/sys/unix name their trampolines.
 var seededSocketFunctions = [...]string{"libc_connect", "libc_sendto_", "libc_sendmsg_"}
 
 // seededGuardLibc is called before a call of the C library that may block, with the address of its trampoline. It

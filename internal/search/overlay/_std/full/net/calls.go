@@ -22,8 +22,8 @@ var seededServeSocket func(
 func init() { seededServeSocket = memorySystemCall }
 
 const (
-	memorySendmmsg = 307*goarch.IsAmd64 + 269*goarch.IsArm64
-	memoryMaxParts = 1024 // the most buffers in a message, and the most messages in a call
+	memorySendmmsg = 307*goarch.IsAmd64 + 269*goarch.IsArm64 // the number of sendmmsg(2)
+	memoryMaxParts = 1024                                    // limits buffers per message and messages per call
 )
 
 // memorySystemCall simulates a system call on a socket in memory. See syscall.seededSocketCall for the arguments.
@@ -285,7 +285,7 @@ func (fd *netFD) memoryAwaitDatagram(number, flags int) (memoryDatagram, error) 
 		return memoryDatagram{}, syscall.EAGAIN
 	case status&syscall.O_NONBLOCK != 0:
 		flags |= syscall.MSG_DONTWAIT
-	case owns:
+	case owns: // the socket is used only through descriptors, so its deadline is free for SO_RCVTIMEO
 		var limit syscall.Timeval
 		var deadline time.Time
 		size := uint32(unsafe.Sizeof(limit))

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-const memoryMaxSegments = 128
+const memoryMaxSegments = 128 // the most datagrams that one send with UDP_SEGMENT may be split into
 
 // memoryApplyControl returns the datagrams that one call sends, and sets their source if its control messages name one.
 // Messages about the IP header, such as IP_TOS, have no effect.

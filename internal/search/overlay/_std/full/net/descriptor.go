@@ -1,9 +1,9 @@
 // Added to package net by windtunnel: the descriptors of TCP listeners and UDP sockets in memory.
 //
-// Such a descriptor has a real socket open, the placeholder, which is never bound or connected. It has the options and
-// the flags. Package syscall passes the calls that concern addresses and data to memorySystemCall.
+// Such a descriptor refers to a real socket, the placeholder, which is never bound or connected and only holds the
+// socket options and file flags. Package syscall passes the calls that concern addresses and data to memorySystemCall.
 //
-// The list of descriptors has no lock, which would be a point of the schedule: only one goroutine runs at a time.
+// The list of descriptors has no lock, which would be a scheduling point. Only one goroutine runs at a time anyway.
 
 package net
 
@@ -36,7 +36,7 @@ type memoryDescriptor struct {
 
 var memoryDescriptors *memoryDescriptor
 
-// memoryAddDescriptor makes a placeholder stand for a socket. After an error it is closed.
+// memoryAddDescriptor makes the placeholder number stand for the socket fd. On an error it closes the placeholder.
 //
 //go:norace
 func memoryAddDescriptor(number int, fd *netFD, owns bool) error {
@@ -79,7 +79,7 @@ func memoryRemoveDescriptor(number int) (unused *netFD) {
 	return nil
 }
 
-// memoryKernelCall makes a system call without pointers on a placeholder itself.
+// memoryKernelCall makes a real system call, which bypasses the simulation. No argument may be a pointer.
 func memoryKernelCall(trap, a1, a2, a3 uintptr) (int, error) {
 	result, _, errno := seededKernelCall(&[7]uintptr{trap, a1, a2, a3})
 	if errno != 0 {
@@ -125,7 +125,7 @@ func memoryCloseDescriptor(number int) error {
 	return err
 }
 
-// memoryDuplicate is a call of dup, dup2, dup3 or fcntl from or to a simulated descriptor.
+// memoryDuplicate implements a call of dup, dup2, dup3 or fcntl from or to a simulated descriptor.
 func memoryDuplicate(trap, from, a2, a3 uintptr) (int, error) {
 	to, err := memoryKernelCall(trap, from, a2, a3)
 	if err != nil || to == int(from) {
@@ -164,7 +164,7 @@ func (fd *netFD) memoryCopy() *netFD {
 //go:norace
 func (q *memoryQueue) addCopy() { q.copies++ }
 
-// hasDescriptor reports whether the real socket of a syscall.RawConn is a placeholder.
+// hasDescriptor reports whether a socket can have a placeholder, as TCP listeners and UDP sockets can.
 func (s *memorySocket) hasDescriptor() bool { return s.out == nil && !s.unix }
 
 // memoryFile returns a file from which FileListener or FilePacketConn makes the socket again, in this process.
@@ -185,7 +185,7 @@ func (fd *netFD) memoryFile() (*os.File, error) {
 	return newUnixFile(number, fd.name()), nil
 }
 
-// memoryFileFD returns a copy of the socket that a file has open. It is not ok if that socket is real.
+// memoryFileFD returns a copy of the socket that a file has open. ok is false if that socket is not simulated.
 func memoryFileFD(file *os.File) (fd *netFD, err error, ok bool) {
 	if !seededInBubble() {
 		return nil, nil, false

@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: what sockets in memory ask of the kernel.
+// Added to package net by windtunnel: the calls to the real kernel that simulated (in-memory) sockets need.
 
 package net
 
@@ -10,8 +10,8 @@ import (
 
 // The numbers of options that package syscall lacks.
 const (
-	memoryUserTimeout = 18
-	memorySegment     = 103
+	memoryUserTimeout = 18  // TCP_USER_TIMEOUT
+	memorySegment     = 103 // UDP_SEGMENT
 )
 
 type memoryOption struct {
@@ -40,14 +40,14 @@ func (o *memoryOptions) list(kind int) []memoryOption {
 		memoryOption{syscall.IPPROTO_TCP, memoryUserTimeout, &o.User})
 }
 
-// store gives a real socket the options that it can have.
+// store sets the options on a real socket, and ignores the options that the kernel refuses.
 func (o memoryOptions) store(socket, kind int) {
 	for _, option := range o.list(kind) {
 		syscall.SetsockoptInt(socket, option.level, option.name, int(*option.value))
 	}
 }
 
-// load takes over the options that a real socket has.
+// load reads the options from a real socket.
 func (o *memoryOptions) load(socket, kind int) {
 	for _, option := range o.list(kind) {
 		if value, err := syscall.GetsockoptInt(socket, option.level, option.name); err == nil {
@@ -95,7 +95,7 @@ func init() {
 	}
 }
 
-// nodeSocket opens a real socket for this package, which has decided that the node may have it. Raw ones are refused.
+// nodeSocket opens a real socket on a node, bypassing the simulation. A raw socket does not bypass it, and is refused.
 func nodeSocket(family, kind, protocol int) (int, error) {
 	if kind&^(syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC) == syscall.SOCK_RAW {
 		return syscall.Socket(family, kind, protocol)

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// memoryReal is a real socket. If it is connected, what is written to peer can be read from it.
+// memoryReal is a real socket that stands in for a socket in memory. What is written to peer can be read from it.
 type memoryReal struct {
 	socket, peer int
-	users        int // counts the socket in memory, and the running calls of its syscall.RawConn
+	users        int // a reference count: the socket in memory, and each running call of its syscall.RawConn
 }
 
-// memoryRealAddress is on loopback, and has ports of its own. Other programs may use up the ports of 127.0.0.1, and a
-// run would then differ from the next one. The firewall knows this address.
+// memoryRealAddress is the loopback address of these real sockets. Other programs may use up the ports of 127.0.0.1,
+// and a run would then differ from the next one. windtunnel's seccomp firewall knows this address.
 var memoryRealAddress = [4]byte{127, 87, 84, 1}
 
-// memoryRealInTables is that address in /proc/net. What listens there is another run, and not a real server.
+// memoryRealInTables is memoryRealAddress as /proc/net shows it. A listener there is another run, not a real server.
 const memoryRealInTables = "0154577F"
 
 // newMemoryReal opens a socket that looks like fd.
@@ -80,8 +80,8 @@ func memoryConnectPeer(socket int) (peer int, err error) {
 	return peer, err
 }
 
-// memoryAcquire returns the real socket, which stays open until release. It is the same one each time, so that options
-// which were set can be read. It takes no lock, which would be another point.
+// memoryAcquire returns the real socket, which stays open until release. It is the same each time, so that its options
+// persist. It takes no lock, because that would add a point at which the search can delay the goroutine.
 //
 //go:norace
 func (fd *netFD) memoryAcquire() (socket, peer int, err error) {
@@ -140,7 +140,7 @@ func (fd *netFD) memoryControl(f func(uintptr)) error {
 	} else if ended {
 		syscall.Shutdown(peer, syscall.SHUT_WR)
 	}
-	for visible := !waiting && !ended; !visible; { // the system may take a moment
+	for visible := !waiting && !ended; !visible; { // the kernel may take a moment to deliver it
 		_, _, err := syscall.Recvfrom(socket, first[:], syscall.MSG_PEEK)
 		visible = err != syscall.EAGAIN
 	}

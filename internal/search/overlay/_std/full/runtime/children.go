@@ -19,7 +19,7 @@ func seededStarted(pid int) {
 	}
 	seededWaits.started = true
 	seededUses(shm.UsesProcess)
-	seededObstruct(shm.ObstacleProcess)
+	seededObstruct(shm.ObstacleProcess) // a run that starts a process cannot use a run server
 	for i := range seededChildren {
 		if seededChildren[i] == 0 {
 			seededChildren[i] = int32(pid)
@@ -35,7 +35,7 @@ func seededHasChildren() bool {
 		if pid == 0 {
 			continue
 		}
-		var ended [16]uint64 // siginfo_t; it begins with the number of a signal
+		var ended [16]uint64 // siginfo_t; its first field, the signal, stays 0 if the child still runs
 		const flags = exited | noHang | noWait
 		_, errno := seededSystemCall(waitid, process, uintptr(pid), uintptr(unsafe.Pointer(&ended)), flags)
 		if errno == 0 && ended[0] == 0 {

@@ -24,7 +24,7 @@ func seededClockCall(trap, a1, a2 uintptr) (done bool) {
 }
 
 func seededReadClock(trap, clock, result uintptr) (done bool) {
-	const wall, monotonic = 1<<0 | 1<<5 | 1<<11, 1<<1 | 1<<4 | 1<<6 | 1<<7 // a bit for each clock
+	const wall, monotonic = 1<<0 | 1<<5 | 1<<11, 1<<1 | 1<<4 | 1<<6 | 1<<7 // bit i stands for the clock with ID i
 	gp, unit := getg().m.curg, int64(1)
 	if trap == seededGetTime {
 		clock, result, unit = 0, clock, 1e3

@@ -29,7 +29,7 @@ func seededEnterC() {
 	}
 }
 
-func seededShareTime() {
+func seededShareTime() { // gives C code the virtual time of the current goroutine
 	gp, c := getg().m.curg, seededCTime
 	c.thread, c.wall, c.mono = gp.m.procid, seededWallTime(gp.bubble, gp), gp.bubble.now-shm.Epoch+seededUptime
 }
@@ -44,7 +44,7 @@ func seededLeaveC() {
 	}
 }
 
-func seededNoteTimeOfC() {
+func seededNoteTimeOfC() { // reports the flags that C code has set to the host
 	const set, noted = 1, 2
 	c := seededCTime
 	seeded.run.ReadsClock |= c.readsClock

@@ -29,16 +29,16 @@ const (
 var seededDisk struct {
 	// lock guards the rest while a call is checked or recorded. C code that has blocked runs beside the goroutines.
 	lock       mutex
-	awaitsHost bool
+	awaitsHost bool // The process waits until the host has read the records.
 
-	memory   *shm.Disk    // nil if the program uses the files of the machine
+	memory   *shm.Disk    // nil if the program uses the files of the real machine
 	draws    uint64       // the count of random numbers drawn for injected errors
 	streams  [3][2]uint64 // the device and inode of each standard stream
 	maps     [seededDiskMaxMaps]seededDiskMapping
 	mapsUsed int // Entries of maps from this index on have never been used.
 
 	pid     []byte                  // the name of the process in /proc
-	binary  []byte                  // the path of its executable on the machine
+	binary  []byte                  // the path of its executable on the real machine
 	program []byte                  // the path that the program sees, if that differs
 	texts   [2 * seededMaxPath]byte // the storage of pid, binary and program
 
@@ -52,8 +52,8 @@ var seededDisk struct {
 
 // seededDiskScratch is what a system call needs from its beginning to its end.
 type seededDiskScratch struct {
-	creates bool // The call opens a file that does not exist yet.
-	times   [4]int64
+	creates bool                   // The call opens a file that does not exist yet.
+	times   [4]int64               // the timestamps that the call sets
 	failure [shm.FailureBytes]byte // the entry of shm.DiskFailures if the call fails
 	paths   [2][seededMaxPath]byte
 }
@@ -228,8 +228,8 @@ func seededDiskPowerCut() {
 	exit(seededDiskExitPowerCut)
 }
 
-// seededDiskHas reports whether faults of the disk affect a descriptor. Files of the machine, such as the log of
-// assertions, may be on the same device.
+// seededDiskHas reports whether faults of the disk affect a descriptor. Files of the real machine, such as the log of
+// assertions, are not affected, although they may be on the same device.
 func seededDiskHas(fd uintptr) bool {
 	path, _ := seededPathOf(fd)
 	return seededIsBelow(path, seededDiskRoot())
@@ -321,7 +321,7 @@ func seededDiskSync(call *[7]uintptr) (errno uintptr) {
 	return errno
 }
 
-// seededDiskBeginSync returns the number of a sync's operation. The sync need not cover later writes.
+// seededDiskBeginSync counts a sync as an operation, and returns its number. The sync need not cover later writes.
 func seededDiskBeginSync() uint64 {
 	m := seededDisk.memory
 	if m.CutSync != 0 && m.CutSync == m.Syncs+1 {
@@ -331,7 +331,7 @@ func seededDiskBeginSync() uint64 {
 	return m.Operations
 }
 
-// seededDiskEndSync records a sync, after which the power may fail.
+// seededDiskEndSync records a sync that began at operation begun, and cuts the power if that is planned after it.
 func seededDiskEndSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 	errno = seededDiskRecordSync(call, begun)
 	if begun == seededDisk.memory.CutAt {

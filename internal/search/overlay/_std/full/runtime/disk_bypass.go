@@ -18,8 +18,8 @@ func seededMayRunGo() bool {
 	return gp.bubble != nil && gp == gp.m.curg && gp.m.locks == 0 && gp.syscallsp == 0
 }
 
-// seededDiskRaw makes a call of syscall.RawSyscall if it has a path, syncs, or could escape the disk. Other calls, such
-// as reads and writes, are left to the caller.
+// seededDiskRaw takes over a syscall.RawSyscall that has a path, syncs, or could escape the simulated disk. call has
+// its number and arguments. For other calls, such as reads and writes, done is false, and the caller makes them.
 //
 //go:linkname seededDiskRaw
 //go:nosplit

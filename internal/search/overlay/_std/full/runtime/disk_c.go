@@ -10,18 +10,18 @@ import (
 	"unsafe"
 )
 
-// seededM is what the disk knows of a thread.
+// seededM is the simulated disk's state for one thread.
 type seededM struct {
 	dispatches bool    // The kernel checks the field catches before each system call of the thread.
 	catches    bool    // The thread runs C code, whose system calls become signals.
 	scratch    uintptr // the seededDiskScratch of the call of C code that is in progress, or 0
 }
 
-// seededC is what the disk knows of the program's C code. seededDisk.lock guards it.
+// seededC is the simulated disk's state for the program's C code. seededDisk.lock guards it.
 var seededC struct {
 	draws uint64 // the number of random bytes that the C code has read
-	// hasTasks says that the C code has started a thread or a process. The disk does not see what those sync, so from
-	// then on it does not record the changes of C code, and a power cut keeps them.
+	// hasTasks says that the C code has started a thread or a process. The disk cannot see their fsync calls, so from
+	// then on it does not record the changes of C code, and a power cut keeps all these changes.
 	hasTasks bool
 }
 
@@ -99,7 +99,7 @@ func seededDiskNoteTask() {
 	unlock(&seededDisk.lock)
 }
 
-// seededRandomForC fills a buffer from the seed. C code writes such bytes to files, as SQLite does with its salts.
+// seededRandomForC fills a buffer from the seed. C code writes random bytes to files, as SQLite does with its salts.
 func seededRandomForC(buffer, size uintptr) uintptr {
 	for i := range size {
 		seededC.draws++
@@ -109,7 +109,7 @@ func seededRandomForC(buffer, size uintptr) uintptr {
 }
 
 func seededIsRandomDevice(fd uintptr) bool {
-	const random, urandom = 1<<8 | 8, 1<<8 | 9
+	const random, urandom = 1<<8 | 8, 1<<8 | 9 // the device numbers of /dev/random and /dev/urandom
 	s, ok := seededFstat(fd)
 	return ok && s.mode()&linux_S_IFMT == linux_S_IFCHR && (s.device() == random || s.device() == urandom)
 }

@@ -7,8 +7,8 @@ import (
 	"unsafe"
 )
 
-// seededDiskNormalize replaces system calls that only amd64 has by those that both architectures have.
-func seededDiskNormalize(call *[7]uintptr) {
+// seededDiskNormalize replaces system calls that only amd64 has by equivalents that arm64 has too.
+func seededDiskNormalize(call *[7]uintptr) { // call is the system call's number and its arguments
 	if goarch.IsAmd64 == 0 {
 		return
 	}

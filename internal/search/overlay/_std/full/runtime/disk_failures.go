@@ -5,7 +5,7 @@ package runtime
 
 import shm "internal/goos"
 
-// seededDiskKeepPath keeps the path of a call as the program has written it, before it is resolved.
+// seededDiskKeepPath saves the unresolved path of a system call (number and arguments), after a byte for its errno.
 func seededDiskKeepPath(call *[7]uintptr) {
 	if call[0] == sys_openat || call[0] == sys_mkdirat {
 		entry := &seededScratch().failure

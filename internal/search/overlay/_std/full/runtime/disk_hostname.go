@@ -6,11 +6,11 @@ import "unsafe"
 
 const seededHostnameFile = "/etc/hostname"
 
-// seededHostnamePath leads to a file in memory, once the program has asked for it. It ends with a zero.
+// seededHostnamePath is the NUL-terminated path of a file in memory with the name. It is empty until the first open.
 var seededHostnamePath [32]byte
 
-// seededDiskOpensHostname reports whether a call opens /etc/hostname for reading while the disk has no such file. In
-// that case it redirects the call to a file in memory.
+// seededDiskOpensHostname reports whether a system call opens /etc/hostname for reading while the node's disk has no
+// such file. In that case it redirects the call to a file in memory. call has the call's number and its arguments.
 func seededDiskOpensHostname(call *[7]uintptr) bool {
 	if call[0] != sys_openat || call[3]&(linux_O_ACCMODE|linux_O_CREAT) != 0 || seededHostname() == "" ||
 		seededGoString(call[2]) != seededHostnameFile {

@@ -8,12 +8,12 @@ import shm "internal/goos"
 type seededDiskMapping struct {
 	address, size uintptr // An unused entry has the size 0.
 	offset        uintptr
-	file          uint64
+	file          uint64  // the inode number
 	fd            uintptr // The file was mapped through this descriptor, which may be closed by now.
 	writable      bool
 }
 
-// seededDiskMmap notes that the program may change a file through its memory.
+// seededDiskMmap notes that an mmap lets the program change a file. call has the system call's number and arguments.
 func seededDiskMmap(call *[7]uintptr, address uintptr) {
 	fd, flags := call[5], call[4]
 	if flags&linux_MAP_FIXED != 0 {
@@ -59,7 +59,7 @@ func seededDiskMremap(call *[7]uintptr, address uintptr) {
 	seededDiskAddMapping(moved)
 }
 
-// allowWrites notifies the host that the file may change without a record.
+// allowWrites notifies the host that the file may now change without a recorded write.
 func (m *seededDiskMapping) allowWrites() {
 	m.writable = true
 	r := seededDiskRecord{Kind: shm.Changed, File: m.file}

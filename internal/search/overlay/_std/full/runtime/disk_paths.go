@@ -1,5 +1,5 @@
 // Added to package runtime by windtunnel: the paths of a program that has a disk of its own. The disk is a folder of
-// the machine that the program takes for its root.
+// the real machine that the program takes for its root. The prefix "seeded" marks windtunnel's own names.
 //
 // Each path is resolved here, one name at a time, as the kernel would do it after chroot. The kernel then gets a path
 // without links and without "..", which cannot lead out of the folder.
@@ -18,7 +18,7 @@ const (
 	seededMaxLinks = 40   // MAXSYMLINKS
 )
 
-// seededDiskResolve translates the paths of a system call to their real paths below the disk's folder.
+// seededDiskResolve translates the paths in call, a system call's number and arguments, to paths in the disk's folder.
 func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 	paths, buffer := seededDiskPaths(call[0]), 0
 	if call[0] == sys_symlinkat {
@@ -52,8 +52,8 @@ func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 	return 0
 }
 
-// seededDiskCopyBorrowed is called before an open. If the program can read a file from the machine and is about to
-// write to it, the host puts a copy on the disk.
+// seededDiskCopyBorrowed is called before an open. If the program is about to write to a file that it would read
+// from the real machine (see borrow), the host puts a copy on the disk.
 func seededDiskCopyBorrowed(call *[7]uintptr) {
 	if call[3]&linux_O_ACCMODE == 0 || call[3]&(linux_O_CREAT|linux__O_TMPFILE) != 0 {
 		return
@@ -88,9 +88,9 @@ func seededDiskLinkTarget(target uintptr, buffer *[seededMaxPath]byte) (stored, 
 
 // seededWalk resolves one path.
 type seededWalk struct {
-	last          seededLast
-	modifies      bool // The call may change the file that the path names.
-	opens         bool
+	last          seededLast // what the call does if the last name is a symbolic link
+	modifies      bool       // The call may change the file that the path names.
+	opens         bool       // The call is openat.
 	removesFolder bool
 
 	// path[:root] is the disk's folder, and path[root:end] is the part that is resolved so far.
@@ -207,7 +207,7 @@ func (w *seededWalk) take() string {
 	return text[start:end]
 }
 
-func (w *seededWalk) isLast() bool {
+func (w *seededWalk) isLast() bool { // reports whether no name is left
 	for _, c := range seededDisk.pending[w.next:] {
 		if c != '/' {
 			return false
@@ -313,7 +313,7 @@ func (w *seededWalk) finishOpaque(target string) (path, errno uintptr) {
 	return w.real(), 0
 }
 
-// seededIsOfMachine reports whether a path is one that the disk does not replace.
+// seededIsOfMachine reports whether a path always names a file of the real machine, and not a file of the disk.
 func seededIsOfMachine(path string) bool {
 	return seededIsBelow(path, "/dev", "/proc", "/sys") && !seededIsBelow(path, "/dev/shm")
 }

@@ -10,7 +10,7 @@ import (
 // seededDiskRecord is one change of the disk.
 type seededDiskRecord shm.Record
 
-// add appends a record with its names and data, which is in count parts.
+// add appends a record to the memory shared with the host, with up to two file names, and data in count parts.
 func (r *seededDiskRecord) add(name, second string, parts *seededIovec, count int) {
 	m := seededDisk.memory
 	if r.Number == 0 {
@@ -73,7 +73,7 @@ func seededDiskAwaitHost() {
 	}
 }
 
-// seededDiskEnd records what a system call has done, and returns its result as the program sees it.
+// seededDiskEnd records what a system call (its number and arguments) has done, and returns the result for the program.
 func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
 	const zeroes = linux_FALLOC_FL_PUNCH_HOLE | linux_FALLOC_FL_ZERO_RANGE
 	r := seededDiskRecord{}
@@ -87,7 +87,7 @@ func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
 		r.resized(s)
 		seededDiskTouch(call[1], 0)
 		if trap == sys_fallocate && call[2]&zeroes != 0 {
-			r = seededDiskRecord{File: s[1], Offset: uint64(call[3])}
+			r = seededDiskRecord{File: s[1], Offset: uint64(call[3])} // s[1] is the inode number
 			r.changed(call[1], call[4])
 		}
 	case sys_truncate:
@@ -176,8 +176,8 @@ func (r *seededDiskRecord) write(call *[7]uintptr, n uintptr) {
 	sync.syncedWrite(call, fd)
 }
 
-// syncedWrite records that what a call has written is synced, if its flags or the flags of the descriptor ask for that.
-// Other parts of the file are not.
+// syncedWrite records that the range that a call has written is synced, if the flags of the call or of the descriptor
+// ask for that. The other parts of the file stay unsynced.
 func (r *seededDiskRecord) syncedWrite(call *[7]uintptr, fd uintptr) {
 	flags, own := seededFlagsOf(fd), uintptr(0)
 	if call[0] == sys_pwritev2 {
@@ -195,7 +195,7 @@ func (r *seededDiskRecord) syncedWrite(call *[7]uintptr, fd uintptr) {
 	r.add("", "", nil, 0)
 }
 
-// addVectors records the first n bytes of several parts, each by itself: the last one may have been written in part.
+// addVectors records the first n bytes of an iovec array, one record a part: the last part may be incomplete.
 func (r *seededDiskRecord) addVectors(parts *seededIovec, n uintptr) {
 	for i := 0; n > 0; i++ {
 		part := *parts.at(i)
@@ -207,7 +207,7 @@ func (r *seededDiskRecord) addVectors(parts *seededIovec, n uintptr) {
 	}
 }
 
-// changed has the host read n bytes from the file that a descriptor has open.
+// changed records a change of n bytes without their data: the host reads them from the file that fd has open.
 func (r *seededDiskRecord) changed(fd, n uintptr) {
 	r.Kind, r.Length, r.Open = shm.Changed, uint64(n), uint64(fd)
 	r.add("", "", nil, 0)
@@ -235,7 +235,7 @@ func (r *seededDiskRecord) copied(call *[7]uintptr, n uintptr) {
 	sync.syncedWrite(call, fd)
 }
 
-func (r *seededDiskRecord) resized(s seededStat) {
+func (r *seededDiskRecord) resized(s seededStat) { // records the new size of a file
 	if s.isFile() {
 		r.Kind, r.File, r.Length = shm.Resized, s[1], s.size()
 		r.add("", "", nil, 0)

@@ -26,7 +26,7 @@ func seededDiskDeferredTime(inode uint64) *seededDiskTime {
 	return nil
 }
 
-// seededDiskTouch sets the times of a file to the virtual time. If path is 0, the file is the one that from has open.
+// seededDiskTouch sets a file's times to the virtual time. from and path name the file as in utimensat(2).
 func seededDiskTouch(from, path uintptr) {
 	now := seededMachineTime()
 	if seededDisk.memory.Watched != 0 && seededDiskDefer(seededDiskStatEither(from, path, false), uint64(now)) {
@@ -40,7 +40,7 @@ func seededDiskTouch(from, path uintptr) {
 	seededSystemCall(sys_utimensat, from, path, uintptr(unsafe.Pointer(&times)), flags)
 }
 
-// seededDiskDefer remembers the time of a file, and reports whether there was room.
+// seededDiskDefer remembers the time of a file, and reports whether there was room. s[1] is st_ino.
 func seededDiskDefer(s seededStat, now uint64) bool {
 	all, t := &seededDiskDeferred, seededDiskDeferredTime(s[1])
 	if t == nil {
@@ -54,7 +54,7 @@ func seededDiskDefer(s seededStat, now uint64) bool {
 	return true
 }
 
-// seededDiskTimes gives the status of a file its virtual st_mtime, also in place of st_atime and st_ctime.
+// seededDiskTimes puts a file's virtual time into st_mtime (words 11, 12), st_atime (9, 10) and st_ctime (13, 14).
 func seededDiskTimes(s *seededStat) {
 	if !s.isOnDisk() {
 		return

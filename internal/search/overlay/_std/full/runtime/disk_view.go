@@ -9,7 +9,7 @@ import (
 	"unsafe"
 )
 
-// seededStat is struct stat.
+// seededStat is Linux's struct stat as 64-bit words. Word 0 is st_dev, 1 is st_ino, and 11 and 12 are st_mtime.
 type seededStat [18]uint64
 
 func (s *seededStat) mode() uint64     { return s[3*goarch.IsAmd64+2*goarch.IsArm64] & (1<<32 - 1) }
@@ -46,7 +46,7 @@ func seededFstatat(folder, path uintptr, follows bool) (s seededStat, ok bool) {
 	return s, errno == 0
 }
 
-// seededDiskStatEither returns the status of a path or, for 0, of the descriptor.
+// seededDiskStatEither returns the status of a path relative to fd, or of fd itself if path is 0.
 func seededDiskStatEither(fd, path uintptr, follows bool) (s seededStat) {
 	if path == 0 {
 		s, _ = seededFstat(fd)
@@ -61,7 +61,7 @@ func seededDiskIsFile(fd uintptr) bool {
 	return ok && s.isFile()
 }
 
-// seededDiskName returns the folder of a path and its last element. A changed folder gets the virtual time.
+// seededDiskName returns the inode of a path's folder and its last element. changed sets the folder's time to now.
 func seededDiskName(from, path uintptr, changed bool) (folder uint64, name string) {
 	text := gostringnocopy((*byte)(unsafe.Pointer(path)))
 	end := len(text)
@@ -171,7 +171,7 @@ func seededDiskNameProcess() {
 	}
 	seededDisk.pid = keep(read("/proc/self"))
 	seededDisk.binary = keep(read("/proc/self/exe"))
-	if !seededFirstModel() {
+	if !seededFirstModel() { // A replay of a failure from the first version of the simulation sees the real path.
 		name := gostringnocopy(argv_index(argv, 0))
 		seededDisk.program = keep(shm.ProgramFolder, "/", name[bytealg.LastIndexByteString(name, '/')+1:])
 	}

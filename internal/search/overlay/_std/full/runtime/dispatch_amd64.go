@@ -1,6 +1,6 @@
-// Added to package runtime by windtunnel: how the system calls of C code reach the disk.
+// Added to package runtime by windtunnel: how the system calls of C code reach a node's simulated disk.
 //
-// While a goroutine runs C code, syscall user dispatch turns each system call of its thread into SIGSYS. Only a few
+// While a goroutine runs C code, Linux's syscall user dispatch turns each of its system calls into SIGSYS. Only a few
 // pages, the gate, are exempt. The handler makes the calls that concern the disk, and sends the thread through the gate
 // for all others. Unlike a seccomp filter, dispatch is not inherited by child processes, which have no handler.
 

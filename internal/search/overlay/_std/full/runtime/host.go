@@ -30,13 +30,13 @@ func seededDescriptor(name string) (fd int32, ok bool) {
 	return fd, digits != ""
 }
 
-func seededMachineInit() {
+func seededMachineInit() { // It sets up the process as a node, its disk and its run server, where each applies.
 	seededNodeInit()
 	seededDiskInit()
 	seededServerInit()
 }
 
-func seededOwnsDisk() bool { return seededDisk.memory != nil }
+func seededOwnsDisk() bool { return seededDisk.memory != nil } // whether the process has a simulated disk
 
 func seededAwaitsHost() bool { return seededDisk.awaitsHost }
 
@@ -78,7 +78,7 @@ func seededAwaitDebugger() {
 	}
 }
 
-// seededAwaitWindow notifies the host, and waits until the host lets the node continue.
+// seededAwaitWindow reports that the node's window, an interval of virtual time, has ended, and waits for the next.
 func seededAwaitWindow(node *shm.Node) {
 	const read, write, interrupted = 0*goarch.IsAmd64 + 63*goarch.IsArm64, 1*goarch.IsAmd64 + 64*goarch.IsArm64, 4
 	var signal [1]byte

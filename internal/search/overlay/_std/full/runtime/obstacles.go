@@ -8,7 +8,7 @@ import (
 	_ "unsafe"
 )
 
-// seededShareStart is called just before the first test. In a run server it returns once for each run.
+// seededShareStart ends the start (the initialization), just before the first test. A run server returns once per run.
 func seededShareStart() {
 	run := seeded.run
 	switch {
@@ -19,29 +19,29 @@ func seededShareStart() {
 	case run.Blocked != 0:
 		seededObstruct(shm.ObstacleThread)
 	}
-	run.Start.Own = run.Start.Obstacle
+	run.Start.Own = run.Start.Obstacle // This obstacle comes from the start itself, not from a test.
 	if goarch.IsAmd64 == 1 && run.Server.Enabled != 0 {
 		mcall(seededServeRuns)
 	}
 }
 
 //go:nosplit
-func seededObstruct(obstacle shm.Obstacle) {
+func seededObstruct(obstacle shm.Obstacle) { // Only the first obstacle of a run is recorded.
 	if seeded.bubble != nil && seeded.run.Start.Obstacle == shm.NoObstacle {
 		seeded.run.Start.Obstacle = obstacle
 	}
 }
 
 //go:nosplit
-func seededNoteC() {
+func seededNoteC() { // It is called before each call of C code.
 	seededObstruct(shm.ObstacleC)
 	if seededGuardsFiles() {
 		systemstack(seededRefuseC)
 	}
 }
 
-// seededRefuseC ends a process whose C code the guard of files would not see. The C code of the standard library
-// changes no files.
+// seededRefuseC ends a process that calls C code, because the guard against writes to the user's files cannot see what
+// that code does. The C code of the standard library is allowed, because it changes no files.
 func seededRefuseC() {
 	if caller := seededCallerOutside("runtime."); caller != "" && !seededHasPrefix(caller, "net.", "os/user.") {
 		seededRefuse("")
@@ -49,7 +49,7 @@ func seededRefuseC() {
 }
 
 //go:nosplit
-func seededNoteThread() { seededObstruct(shm.ObstacleThread) }
+func seededNoteThread() { seededObstruct(shm.ObstacleThread) } // The program needs a thread of its own.
 
 // seededNoteCall is called before each system call of the program. Before its first test, a run server may only make
 // calls that leave nothing behind, or whose effect a fork copies. The numbers are for amd64.

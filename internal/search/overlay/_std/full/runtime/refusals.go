@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: the stacks of a write that the firewall refuses. See shm.Schedule.Refused.
-// Nothing here allocates, or is a point of the schedule.
+// Added to package runtime by windtunnel: records the stacks that may have made a file write which the host's seccomp
+// filter has refused; see shm.Schedule.Refused. Nothing here allocates, or is a point of the schedule.
 
 package runtime
 

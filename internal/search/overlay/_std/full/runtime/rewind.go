@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: the rewinder of a run server, which restores the pages that a run has
-// written. That is cheaper than a fork for each run, which would take a fault for each of them.
+// Added to package runtime by windtunnel: the rewinder, a child process of a run server. Runs use its memory, and it
+// restores the pages that they write. That is cheaper than a fork for each run, with a page fault for each such page.
 //
 // The rewinder has a stack that the runtime does not know, and after a run the runtime's memory is in any state. So its
 // functions must not check the stack, allocate, or write pointers.
@@ -16,9 +16,9 @@ import (
 
 const (
 	seededRewindPage = 4096
-	seededMaxPages   = 1 << 20  // the most pages that can be written
+	seededMaxPages   = 1 << 20  // the most pages of writable memory that the process may have
 	seededMaxDirty   = 4096     // the most pages that are restored
-	seededMaxLeaked  = 16 << 20 // bytes that runs have mapped beside the heap, which stay until the rewinder ends
+	seededMaxLeaked  = 16 << 20 // the most bytes that all runs together may map outside the heap
 	seededMaxGrowth  = 32 << 20 // bytes that a run can allocate without mapping memory
 	seededRetired    = 7        // the exit code of a rewinder that the server is to replace
 )
@@ -26,12 +26,12 @@ const (
 // seededRewinder is in a mapping of its own, which is not restored.
 type seededRewinder struct {
 	_        sys.NotInHeap
-	pristine int32   // /proc/self/mem of the server
-	pagemap  int32   // /proc/self/pagemap of the rewinder
-	runStack uintptr // where the system stack of a run begins
-	usage    [18]uint64
+	pristine int32      // a descriptor of the server's /proc/self/mem, which has the original pages
+	pagemap  int32      // a descriptor of the rewinder's /proc/self/pagemap
+	runStack uintptr    // where the system stack of a run begins
+	usage    [18]uint64 // the struct rusage of the last run
 
-	// These fields keep the values that the server had.
+	// The server's number of heaps, program break, number of arenas and seededMetadata. See keepsMappings.
 	regions, brk uintptr
 	arenas       int
 	metadata     uint64
@@ -40,15 +40,15 @@ type seededRewinder struct {
 	arena           *heapArena
 	fresh, freshEnd uintptr
 
-	leaked         uint64
+	leaked         uint64 // bytes that runs have mapped outside the heap
 	nAreas, nDirty uintptr
-	areas          [512]struct{ lo, hi, first uintptr } // first is the index in known of the page at lo
-	entries        [8192]uint64                         // a buffer for entries of pagemap
-	known          [seededMaxPages]bool                 // the page is in dirty
-	dirty          [seededMaxDirty]uintptr
-	copies         [seededMaxDirty][seededRewindPage]byte
-	maps           [1 << 18]byte
-	stack          [1 << 14]byte
+	areas          [512]struct{ lo, hi, first uintptr }   // writable mappings; known[first] is the page at lo
+	entries        [8192]uint64                           // a buffer for entries of pagemap
+	known          [seededMaxPages]bool                   // the page is in dirty
+	dirty          [seededMaxDirty]uintptr                // the addresses of the pages that runs have written
+	copies         [seededMaxDirty][seededRewindPage]byte // the server's content of those pages
+	maps           [1 << 18]byte                          // a buffer for /proc/self/maps
+	stack          [1 << 14]byte                          // the rewinder's stack
 }
 
 //go:nosplit
@@ -60,7 +60,7 @@ func seededOpenOwn(name string) int32 {
 	return fd
 }
 
-// seededMetadata returns the bytes that the runtime has mapped beside the heap.
+// seededMetadata returns the bytes that the runtime has mapped outside the heap.
 //
 //go:nosplit
 func seededMetadata() uint64 {
@@ -102,13 +102,13 @@ func (r *seededRewinder) mapFresh() (ok bool) {
 	return err == 0
 }
 
-// seededIsMapped reports whether the server has mapped some memory of the heap for this run.
+// seededIsMapped reports whether the n bytes at v are heap memory that mapFresh has already mapped for this run.
 func seededIsMapped(v unsafe.Pointer, n uintptr) bool {
 	r := seededServer.rewinder
 	return seededServer.serving && uintptr(v) >= r.fresh && uintptr(v)+n <= r.freshEnd
 }
 
-// listAreas finds the other private memory that can be written, and reports whether it is within the limits.
+// listAreas lists the writable private mappings except mapFresh's, and reports whether they are within the limits.
 func (r *seededRewinder) listAreas() bool {
 	file, n := seededOpenOwn("/proc/self/maps\x00"), int32(0)
 	for got := int32(1); got != 0; n += got {
@@ -171,7 +171,7 @@ func seededRewind() {
 	exit(0)
 }
 
-// keepsMappings reports whether the mappings that a run has left are good for another one.
+// keepsMappings reports whether the next run can use the memory mappings that the last run has left.
 //
 //go:nosplit
 func (r *seededRewinder) keepsMappings() bool {

@@ -1,7 +1,7 @@
 // Added to package runtime by windtunnel: the run server, a process that stops where its first test begins.
 //
-// The server keeps the memory of that moment. A fork of it, the rewinder, lends its own copy to one child process after
-// another; see rewind.go. Each child continues the test from there, with one thread. All this runs only on amd64.
+// The server keeps the memory of that moment. A fork of it, the rewinder, runs one child after another in its own copy,
+// and restores the copy between them; see rewind.go. Each child continues the test with one thread. Only for amd64.
 
 package runtime
 
@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	seededCallBrk     = 12
+	seededCallBrk     = 12 // numbers of Linux system calls
 	seededCallPread   = 17
 	seededCallWait    = 61
 	seededCallKill    = 62
@@ -29,13 +29,13 @@ const (
 type seededDescriptors [16]uint64
 
 var seededServer struct {
-	requests  int32
+	requests  int32             // the descriptor on which the host requests runs
 	inherited seededDescriptors // before the packages were initialised
 	test      guintptr          // the goroutine that each run continues
-	signals   sigset
+	signals   sigset            // the signal mask that each run restores
 	rewinder  *seededRewinder
 
-	stopMonitor, monitorStopped atomic.Bool
+	stopMonitor, monitorStopped atomic.Bool // the monitor is the runtime's sysmon thread
 
 	serving  bool // this process is a run
 	remapped bool // a run has changed mappings in a way that the rewinder cannot undo
@@ -75,8 +75,8 @@ func seededOpenDescriptors() (set seededDescriptors) {
 	return set
 }
 
-// seededServeRuns is called by mcall. If there is an obstacle, the process runs its test and ends as usual, so that
-// TestMain cleans up.
+// seededServeRuns makes this process a run server; mcall calls it. If an obstacle, such as an open file, prevents that,
+// the process runs its test and ends as usual, so that TestMain cleans up.
 func seededServeRuns(gp *g) {
 	s := &seededServer
 	if seededOpenDescriptors() != s.inherited {
@@ -94,14 +94,14 @@ func seededServeRuns(gp *g) {
 	if err != 0 {
 		seededStopServer(shm.ObstacleSystem)
 	}
-	seededSharedCodes = uintptr(codes)
+	seededSharedCodes = uintptr(codes) // a cache that all runs share
 	s.test.set(gp)
 	s.remapped = false
 	sigprocmask(_SIG_SETMASK, &sigset_all, &s.signals)
 	r := seededNewRewinder()
 	s.rewinder = r
 	seededWriteMarker()
-	for status := uint32(seededRetired << 8); status == seededRetired<<8; {
+	for status := uint32(seededRetired << 8); status == seededRetired<<8; { // replace a retired rewinder
 		top := unsafe.Pointer(uintptr(unsafe.Pointer(&r.stack[len(r.stack)-256])) &^ 15)
 		pid := clone(_SIGCHLD, top, nil, nil, unsafe.Pointer(abi.FuncPCABIInternal(seededRewind)))
 		if pid <= 0 {
@@ -114,7 +114,7 @@ func seededServeRuns(gp *g) {
 }
 
 //go:nosplit
-func seededStopServer(obstacle shm.Obstacle) {
+func seededStopServer(obstacle shm.Obstacle) { // records why the server cannot serve, and exits
 	seededObstruct(obstacle)
 	exit(1)
 }
@@ -158,7 +158,7 @@ func seededStopMonitor() {
 }
 
 //go:nosplit
-func seededWriteMarker() {
+func seededWriteMarker() { // tells the host that the server is ready for a run
 	const setFlags = 4 // All runs share the flags of these files, such as O_NONBLOCK.
 	seededServerCall(seededCallFcntl, 0, setFlags, 0, 0)
 	seededServerCall(seededCallFcntl, 1, setFlags, 0, 0)
@@ -196,7 +196,7 @@ func seededResume() {
 		gp.seeded.name(gp.seeded.id) // Look up the goroutine's delays in this run's schedule.
 		if at := uint64(gp.seeded.given); at < run.Given && !gp.seeded.runner {
 			if first := &run.GivenDelays[at]; first.Goroutine == uint64(gp.seeded.id) && first.Point == 0 {
-				seededStopServer(shm.ObstacleRank)
+				seededStopServer(shm.ObstacleRank) // a goroutine that already exists cannot get a priority
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-// Added to package syscall by windtunnel: the system calls of a program that has a disk of its own.
+// Added to package syscall by windtunnel: the system calls of a program that has a simulated disk.
 
 package syscall
 
@@ -30,7 +30,7 @@ func seededDiskRaw(call *[7]uintptr) (result, errno uintptr, done bool)
 //go:nosplit
 func seededKernelCall(call *[7]uintptr) (r1, r2, errno uintptr)
 
-// seededDiskCall is Syscall6 for a program with a disk of its own. The stack must not grow before the call.
+// seededDiskCall is Syscall6 for a program with a simulated disk. The stack must not grow before the call.
 //
 //go:nosplit
 //go:norace
@@ -52,8 +52,8 @@ func seededDiskBinary(name string) string
 //go:linkname seededNote runtime.seededNote
 func seededNote(line string)
 
-// seededDiskProgram notes that a program is started, and returns its path on the machine. That program runs in real
-// time, and sees the files of the machine.
+// seededDiskProgram records that a child process is started, and returns the path of its binary on the real file
+// system. That process runs in real time, and sees the real files.
 func seededDiskProgram(name string) string {
 	if !seededHasDisk() {
 		return name

@@ -46,7 +46,7 @@ func seededMayStart(program string) bool {
 	}
 	if seededRefusesChildren() {
 		seededNote("refused to start " + program + ", which could reach a real server")
-	} else if seededGuardsFiles() { // The guard would not see what the process changes.
+	} else if seededGuardsFiles() { // The check of file changes cannot see into a child process.
 		seededRefuse("")
 	}
 	return !seededRefusesChildren()

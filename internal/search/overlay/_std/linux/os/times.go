@@ -1,4 +1,4 @@
-// Added to package os by windtunnel: the fields with the times of a file.
+// Added to package os by windtunnel: access to the times of a file. The prefix "seeded" marks added names.
 
 package os
 

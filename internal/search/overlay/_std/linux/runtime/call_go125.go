@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: system calls. Their package has moved in Go 1.26.
+// Added to package runtime by windtunnel: real system calls, for Go before 1.26, which moved the package of Syscall6.
 
 //go:build !go1.26
 

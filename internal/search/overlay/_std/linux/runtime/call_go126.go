@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: system calls. Their package has moved in Go 1.26.
+// Added to package runtime by windtunnel: raw system calls. The package with Syscall6 has another path from Go 1.26 on.
 
 //go:build go1.26
 

@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: the Linux system calls that the guard against writes checks, and the calls
-// with which the guard queries the kernel.
+// Added to package runtime by windtunnel: the Linux part of the guard that keeps a run from changing the user's files.
+// It has the system calls that the guard checks, and the calls with which the guard queries the kernel.
 
 package runtime
 
@@ -61,8 +61,8 @@ func seededGuardFileCall(trap, a1, a2, a3, a4, a5 uintptr) (errno uintptr) {
 	return errno
 }
 
-// seededGuardLinuxFunction is seededGuardFileFunction with the calls that only Linux has. The path of a file below a
-// bind mount does not tell its source, so the mount itself counts as a change of that source.
+// seededGuardLinuxFunction extends seededGuardFileFunction to the calls that only Linux has. A bind mount lets files
+// change under paths that the guard does not know, so the mount itself counts as a change (seededExposes).
 func seededGuardLinuxFunction(function string, a [5]uintptr) (errno uintptr) {
 	const remount, bind, move, clone, fromDescriptor, inRoot, readWrite = 0x20, 0x1000, 0x2000, 1, 4, 0x10, 2
 	switch {
@@ -97,7 +97,7 @@ func seededOpenBehindLink(folder, name uintptr) (fd uintptr, ok bool) {
 	return fd, errno == 0
 }
 
-func seededAskLink(folder, name uintptr, text *[shm.MaxPath]byte) (n, errno uintptr) {
+func seededAskLink(folder, name uintptr, text *[shm.MaxPath]byte) (n, errno uintptr) { // It reads a symbolic link.
 	const readlinkat = 267*goarch.IsAmd64 + 78*goarch.IsArm64
 	return seededSystemCall(readlinkat, folder, name, uintptr(unsafe.Pointer(text)), shm.MaxPath)
 }

@@ -8,11 +8,11 @@ import (
 	"unsafe"
 )
 
-const seededMaxCall = 300e6 // ns of real time in a system call, until other goroutines run
+const seededMaxCall = 300e6 // real ns that a thread may block in a system call before other goroutines may run
 
 const seededGetClock = 228*goarch.IsAmd64 + 113*goarch.IsArm64 // clock_gettime
 
-// seededSystemCall makes a system call of which the scheduler does not learn.
+// seededSystemCall makes a raw system call, without telling the scheduler.
 //
 //go:nosplit
 func seededSystemCall(number, a, b, c, d uintptr) (result, errno uintptr) {
@@ -20,9 +20,9 @@ func seededSystemCall(number, a, b, c, d uintptr) (result, errno uintptr) {
 	return result, errno
 }
 
-// seededCPUTime returns the ns that the process has used.
+// seededCPUTime returns the CPU time that the process has used, in ns.
 func seededCPUTime() int64 {
-	const process = 2
+	const process = 2 // CLOCK_PROCESS_CPUTIME_ID
 	var t timespec
 	seededSystemCall(seededGetClock, process, uintptr(unsafe.Pointer(&t)), 0, 0)
 	return t.tv_sec*1e9 + t.tv_nsec
@@ -32,8 +32,8 @@ func seededCPUTime() int64 {
 var seededThreadText [64]byte
 
 // seededSleeps reports whether a thread of this process waits for an event, which another goroutine may have to cause.
-// A thread that computes, waits for a CPU, a disk or the firewall, or is stopped, continues by itself, however slow the
-// machine is. If the system does not tell, the thread counts as waiting.
+// A thread that computes, is stopped, or waits for a CPU, a disk or windtunnel's seccomp firewall will continue by
+// itself, however slow the machine is. If /proc does not show the thread's state, the thread counts as waiting.
 func seededSleeps(thread uint64) bool {
 	if stringslite.HasPrefix(seededReadThread(thread, "/wchan\x00"), "seccomp") {
 		return false

@@ -1,5 +1,5 @@
-// Added to package net by windtunnel: the guard for real sockets. In a plain run, these reach only the sockets of
-// their own process.
+// Added to package net by windtunnel: in a plain run, real sockets may reach only sockets of their own process. The
+// names that begin with memory belong to the sockets that windtunnel simulates in memory, in other added files.
 
 package net
 
@@ -19,7 +19,7 @@ var guardOwn struct {
 
 func (fd *netFD) isGuarded() bool { return fd != nil && fd.memory == nil && seededIsIsolated() }
 
-// guardOpened is called with a new socket, or with nil.
+// guardOpened records a new socket in guardOwn if others can connect or send to it. fd may be nil.
 func (fd *netFD) guardOpened() {
 	if fd.isGuarded() && (fd.sotype == syscall.SOCK_DGRAM || !fd.isConnected) {
 		guardOwn.Lock()
@@ -28,7 +28,7 @@ func (fd *netFD) guardOpened() {
 	}
 }
 
-func (fd *netFD) guardCloses() {
+func (fd *netFD) guardCloses() { // removes fd from guardOwn
 	if fd.isGuarded() {
 		guardOwn.Lock()
 		defer guardOwn.Unlock()
@@ -43,7 +43,7 @@ func guardReaches(kind int, to Addr) bool {
 	return slices.ContainsFunc(guardOwn.sockets, func(fd *netFD) bool { return fd.sotype == kind && fd.guardHas(to) })
 }
 
-func (fd *netFD) guardHas(address Addr) bool {
+func (fd *netFD) guardHas(address Addr) bool { // reports whether traffic to the address arrives at fd
 	if unix, ok := address.(*UnixAddr); ok {
 		own, ok := fd.laddr.(*UnixAddr)
 		return ok && own.Name == unix.Name

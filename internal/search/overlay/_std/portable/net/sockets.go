@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: sockets in memory without descriptors. Only Linux simulates descriptors.
+// Added to package net by windtunnel: stubs for simulated sockets, whose descriptors exist only on Linux.
 
 package net
 
@@ -21,7 +21,7 @@ func memoryLacks(what string) error {
 
 const memoryDescriptor = "the descriptor of a socket"
 
-type memoryReal struct{}
+type memoryReal struct{} // on Linux, the real socket behind a simulated socket's descriptor
 
 func (*memorySocket) release() {}
 
@@ -59,7 +59,7 @@ func memoryUnusedSocket(family, kind int) (memoryHandle, error) {
 	return syscall.Socket(syscall.AF_INET, kind, 0)
 }
 
-func (memoryOptions) store(memoryHandle, int) {}
+func (memoryOptions) store(memoryHandle, int) {} // on Linux, it copies the options to a real socket
 
 // load copies the options SO_REUSEPORT and SO_REUSEADDR from a real socket.
 func (o *memoryOptions) load(socket memoryHandle, _ int) {
@@ -78,8 +78,8 @@ func memoryMakeSocketFile(name string) error {
 	return syscall.Bind(socket, &syscall.SockaddrUnix{Name: name})
 }
 
-// memoryIsRealPort cannot list the real ports here, so it reports true if the run may reach real servers, and the
-// kernel decides. It opens two files to pass the same points as on Linux, where two tables in /proc are read.
+// memoryIsRealPort reports whether a real server may use a port. It cannot list ports here, so it is true unless the
+// run is isolated. It opens two files to pass the same scheduling points as on Linux, which reads two tables in /proc.
 func memoryIsRealPort(string, int) bool {
 	for range 2 {
 		if table, err := open(os.DevNull); err == nil {
@@ -91,7 +91,7 @@ func memoryIsRealPort(string, int) bool {
 
 var memoryMultipathOnce sync.Once
 
-// memoryProbeMultipath passes the same points as package net does on Linux when it probes for Multipath TCP.
+// memoryProbeMultipath passes the same scheduling points as the probe for Multipath TCP does on Linux.
 func memoryProbeMultipath() {
 	if seededInBubble() {
 		memoryMultipathOnce.Do(func() { supportsIPv4() })

@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: the guard, which takes the place of the firewall. It ends a process that is
-// about to do anything by which it could reach a real server without package net.
+// Added to package runtime by windtunnel: the guard, for builds without the seccomp firewall of Linux. It ends a
+// process that is about to do anything by which it could reach a real server without package net.
 
 package runtime
 
@@ -67,7 +67,7 @@ func seededGuard(why string) {
 	case isOwn, seededHasPrefix(caller, "net.", "os/user.", "github.com/windtunnel/windtunnel/sim/ops."):
 	case seededIsIsolated():
 		seededNeedsLinux(why)
-	case why == seededStartsProcess, why == seededCallsC: // The guard against writes would miss their changes.
+	case why == seededStartsProcess, why == seededCallsC: // The check of file writes cannot see their writes.
 		seededRefuse("")
 	}
 }

@@ -1,6 +1,6 @@
-// Added to package runtime by windtunnel: the sleep that the confirmation of a failure inserts.
+// Added to package runtime by windtunnel: the real sleep that is inserted into the user's code to confirm a failure.
 
 package runtime
 
-// SeededSleep blocks the thread for some ns of real time, also in a synctest bubble.
+// SeededSleep blocks the thread for ns nanoseconds of real time, also in a synctest bubble.
 func SeededSleep(ns int64) { notetsleepg(new(note), ns) }

@@ -1,15 +1,15 @@
-// Added to package syscall by windtunnel: the guard, and signals that a seeded test sends to its own process.
+// Added to package syscall by windtunnel: hooks for calls that leave the simulation, and for signals to this process.
 
 package syscall
 
 import _ "unsafe"
 
 //go:linkname seededGuardProcess runtime.seededGuardProcess
-func seededGuardProcess()
+func seededGuardProcess() // called before the program starts a child process
 
 //go:linkname seededGuardSocket runtime.seededGuardSocket
 //go:nosplit
-func seededGuardSocket()
+func seededGuardSocket() // called before a system call that connects or sends on a real socket
 
 // seededSignalSelf reports whether a signal is for this process and was delivered.
 //

@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: what sockets in memory need of Linux and macOS alike.
+// Added to package net by windtunnel: the definitions for simulated (in-memory) sockets that Linux and macOS share.
 
 package net
 
@@ -7,14 +7,14 @@ import (
 	"syscall"
 )
 
-type memoryHandle = int
+type memoryHandle = int // the descriptor of a real socket
 
 const (
 	memoryNoSocket    = -1
 	memoryReusePort   = 15*shm.IsLinux + 0x200*shm.IsDarwin // SO_REUSEPORT
 	memoryTruncated   = syscall.MSG_TRUNC
-	memoryRealRefusal = syscall.ECONNREFUSED
-	memoryRealInUse   = syscall.EADDRINUSE
+	memoryRealRefusal = syscall.ECONNREFUSED // the error of a real connect that is refused
+	memoryRealInUse   = syscall.EADDRINUSE   // the error of a real bind to an address in use
 )
 
 // memoryFileKey returns the same key for all paths of an existing file.

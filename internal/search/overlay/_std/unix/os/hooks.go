@@ -10,7 +10,7 @@ import (
 //go:linkname seededSignalSelf syscall.seededSignalSelf
 func seededSignalSelf(pid int, s syscall.Signal) bool
 
-func seededOpened(fd int) seededFile {
+func seededOpened(fd int) seededFile { // identifies a regular file that was just opened; zero for other files
 	var file syscall.Stat_t
 	if !seededInBubble() || syscall.Fstat(fd, &file) != nil || file.Mode&syscall.S_IFMT != syscall.S_IFREG {
 		return seededFile{}
@@ -19,8 +19,8 @@ func seededOpened(fd int) seededFile {
 	return seededFile{uint64(file.Dev), file.Ino}
 }
 
-// seededStat replaces the times of a file by virtual times. Each time other than the modification time is tracked under
-// a fake device number of its own.
+// seededStat replaces the times of a file (mtime, ctime, atime) by virtual times. seededFileTime keeps one time for
+// each device and inode, so ctime and atime are each tracked under a fake device number.
 func seededStat(file *syscall.Stat_t) {
 	if !seededInBubble() {
 		return

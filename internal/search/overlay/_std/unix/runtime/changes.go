@@ -23,7 +23,7 @@ const (
 // A seededOperand names a file that a call changes.
 type seededOperand struct {
 	use     seededUse
-	folder  uintptr // a descriptor, or seededHere
+	folder  uintptr // a descriptor, or seededHere (AT_FDCWD)
 	name    string  // relative to folder; empty for the file of that descriptor
 	follows bool    // the call follows a link at the end of name
 }
@@ -154,7 +154,7 @@ var seededTargetPaths [2][shm.MaxPath]byte
 func seededJudge(operands ...seededOperand) (errno uintptr) {
 	lock(&seededGuardState.mu)
 	var targets [len(seededTargetPaths)]seededTarget
-	closed := ""
+	closed := "" // the first path that the run may not change
 	for i := 0; i < len(operands) && errno == 0; i++ {
 		o := operands[i]
 		targets[i], errno = seededReach(&seededTargetPaths[i], o.folder, o.name, o.follows)

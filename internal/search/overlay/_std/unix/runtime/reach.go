@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: which file a name reaches. The kernel resolves the folders of the name, and
-// reports the last folder's path. All of this runs on the system stack, under seededGuardState.mu.
+// Added to package runtime by windtunnel: it finds the file that a path in a system call refers to. The kernel resolves
+// the path's folders. All of this runs on the system stack, under seededGuardState.mu.
 
 package runtime
 
@@ -21,7 +21,7 @@ const (
 	seededELOOP        = 40*shm.IsLinux + 62*shm.IsDarwin
 )
 
-// A seededTarget is a file that a call reaches.
+// A seededTarget is the file that a system call acts on.
 type seededTarget struct {
 	path             string // absolute, or seededUnresolved; empty if there is no file in a folder, as for a pipe
 	exists, isFolder bool
@@ -40,7 +40,7 @@ func seededArgument(name string) uintptr {
 	return uintptr(unsafe.Pointer(&seededNames.argument))
 }
 
-func seededIsHere(folder uintptr) bool { return uint32(folder^seededHere) == 0 }
+func seededIsHere(folder uintptr) bool { return uint32(folder^seededHere) == 0 } // is it AT_FDCWD?
 
 // seededSplitName returns the folder of a name, and its last element.
 func seededSplitName(name string) (folder, last string) {
@@ -60,7 +60,7 @@ func seededRealPath(buffer *[shm.MaxPath]byte, name string) string {
 	return ""
 }
 
-// seededReach returns the file of an operand, with its path in buffer, or the error with which its lookup fails.
+// seededReach resolves name relative to the descriptor folder. follows says whether to follow a final symbolic link.
 func seededReach(buffer *[shm.MaxPath]byte, folder uintptr, name string, follows bool) (_ seededTarget, errno uintptr) {
 	if name == "" {
 		return seededTargetOf(buffer, folder), 0
@@ -80,17 +80,17 @@ func seededReach(buffer *[shm.MaxPath]byte, folder uintptr, name string, follows
 	return seededTarget{}, seededELOOP
 }
 
-// A seededLink is a symbolic link that a call follows.
+// A seededLink is a symbolic link that a system call follows.
 type seededLink struct {
 	folder uintptr // a descriptor that the caller closes
 	text   string
 }
 
-// seededStep is seededReach, but may return a link at the end of the name, with its text in the second buffer.
+// seededStep is one step of seededReach: it returns a final link instead of following it, and stores its text in text.
 func seededStep(
 	buffer, text *[shm.MaxPath]byte, folder uintptr, name string, follows bool,
 ) (t seededTarget, link seededLink, errno uintptr) {
-	for len(name) > 1 && name[len(name)-1] == '/' { // A call follows a link before a slash, or fails.
+	for len(name) > 1 && name[len(name)-1] == '/' { // A trailing slash forces a link to be followed.
 		name, follows = name[:len(name)-1], true
 	}
 	n, errno := seededAskLink(folder, seededArgument(name), text)
@@ -126,7 +126,7 @@ func seededStep(
 	return seededTakeTargetOf(buffer, parent).entry(buffer, last, exists), link, 0
 }
 
-// entry returns an entry of a folder, whose path is in buffer.
+// entry returns the file called name in the folder t, whose path is in buffer.
 func (t seededTarget) entry(buffer *[shm.MaxPath]byte, name string, exists bool) seededTarget {
 	if GOOS == "darwin" && t.path == "/dev/fd" && exists { // Its entries are not links.
 		fd := uintptr(0)

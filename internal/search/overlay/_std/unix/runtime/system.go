@@ -8,8 +8,8 @@ import (
 	"unsafe"
 )
 
-// seededTakeVariable returns the value of the variable that begins with "NAME=", which is followed by a zero byte. It
-// hides the variable, because processes that this one starts are not part of the run.
+// seededTakeVariable returns the value of an environment variable; name has the form "NAME=". A zero byte follows the
+// value in memory. The variable is then hidden, because child processes are not part of the run.
 func seededTakeVariable(name string) string {
 	for i := argc + 1; argv_index(argv, i) != nil; i++ {
 		variable := argv_index(argv, i)
@@ -35,7 +35,7 @@ func seededMap(fd int32, size uintptr) unsafe.Pointer {
 	return memory
 }
 
-// seededMapNamedRun maps the file whose path the environment has, or returns nil.
+// seededMapNamedRun maps the run's shared memory from the file that shm.RunVariable names, or returns nil without it.
 func seededMapNamedRun() *shm.Run {
 	const readWrite = 2
 	path := seededTakeVariable(shm.RunVariable + "=")
@@ -48,5 +48,5 @@ func seededMapNamedRun() *shm.Run {
 // seededQuit ends the process with a dump that begins with the goroutine of a thread.
 func seededQuit(mp *m) { signalM(mp, _SIGQUIT) }
 
-// seededIsForeignPoint reports whether an operation is not a scheduling point, because Linux does not have it.
+// seededIsForeignPoint reports whether the current operation exists only on Windows, and so is not a scheduling point.
 func seededIsForeignPoint() bool { return false }

@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: what sockets in memory need of Windows.
+// Added to package net by windtunnel: the Windows-specific parts of the simulated, in-memory sockets.
 
 package net
 

@@ -1,4 +1,4 @@
-// Added to package os by windtunnel: the times of files. A file is known by its index.
+// Added to package os by windtunnel: the virtual times of files. Windows's file index serves as the inode number.
 
 package os
 
@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-const seededDevice = 1
+const seededDevice = 1 // the device number of all files
 
 // seededOpened is called with the result of OpenFile, which may be nil.
 func (f *File) seededOpened() {
@@ -23,7 +23,7 @@ func (f *File) seededOpened() {
 	}
 }
 
-// seededStat replaces the time of the latest change. fs may be nil.
+// seededStat replaces a file's modification time with its virtual time. fs may be nil.
 func (fs *fileStat) seededStat() {
 	if fs == nil || !seededInBubble() {
 		return

@@ -1,5 +1,5 @@
-// Added to package runtime by windtunnel: the calls of DLLs that the guard against writes checks. A handle can change
-// its file only with the rights for which it was opened, so few calls on handles are listed.
+// Added to package runtime by windtunnel: a guard that keeps a run from changing the user's files, by checking calls of
+// DLLs. A handle can change its file only with the rights for which it was opened, so few calls on handles are listed.
 
 package runtime
 
@@ -21,7 +21,7 @@ var seededFileFunctions = [...]struct {
 	{"kernel32.dll", "DeleteFileW", 0}, {"ws2_32.dll", "bind", 0},
 }
 
-func seededFindFileFunctions() {
+func seededFindFileFunctions() { // looks up the address of each guarded function
 	seededFindReachFunctions()
 	for i := range seededFileFunctions {
 		f := &seededFileFunctions[i]
@@ -49,7 +49,7 @@ const seededWriteAccess = 0x520d0156
 // seededTargetPath has the path of the file that is being judged.
 var seededTargetPath [shm.MaxPath]byte
 
-func seededGuardFileFunction(function string, a *[9]uintptr) {
+func seededGuardFileFunction(function string, a *[9]uintptr) { // checks the paths that a call would change
 	const openExisting, deleteOnClose, openLink = 3, 0x4000000, 0x200000
 	const ntOpenExisting, ntRename, ntLink, ntRenameEx, ntLinkEx, rename, renameEx = 1, 10, 11, 65, 72, 3, 22
 	buffer := &seededTargetPath
@@ -91,7 +91,7 @@ func seededGuardFileFunction(function string, a *[9]uintptr) {
 	}
 }
 
-// seededJudge ends the process if a run may not change a path. An empty path means that the call reaches no file.
+// seededJudge ends the process if the run may not change path. An empty path means that the call affects no file.
 func seededJudge(path string) {
 	if path != "" && !seededZoneOf(path).IsOpen() {
 		seededRefuse(path)
@@ -100,7 +100,7 @@ func seededJudge(path string) {
 	}
 }
 
-func seededGuardOpen(attributes, access, options uintptr, mayCreate bool) {
+func seededGuardOpen(attributes, access, options uintptr, mayCreate bool) { // checks NtCreateFile, NtOpenFile
 	const deleteOnClose, byID, dontFollow = 0x1000, 0x2000, 0x1000
 	object := (*seededObject)(unsafe.Pointer(attributes))
 	switch {

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the calls of DLLs that the guard does not let pass.
+// Added to package runtime by windtunnel: the guard that ends an isolated test before a DLL call can reach a server.
 
 package runtime
 
@@ -53,7 +53,7 @@ func seededIsBasicLibrary(name string) bool {
 	return false
 }
 
-// seededNarrow returns the beginning of a name in UTF-16, in lower case and with slashes.
+// seededNarrow converts a UTF-16 name, as far as it fits buffer, to lower-case bytes with forward slashes.
 func seededNarrow(buffer []byte, wide uintptr) string {
 	n := 0
 	for ; wide != 0 && n < len(buffer) && *(*uint16)(unsafe.Pointer(wide)) != 0; n, wide = n+1, wide+2 {

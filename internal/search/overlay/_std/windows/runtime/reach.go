@@ -55,7 +55,7 @@ func seededRealPath(buffer *[shm.MaxPath]byte, name string) string {
 	return ""
 }
 
-// seededReachWin32 is seededReach for the address of a name as kernel32.dll takes it.
+// seededReachWin32 is like seededReach, for a Win32 name. wide is the address of that name in UTF-16.
 func seededReachWin32(buffer *[shm.MaxPath]byte, wide uintptr, follows bool) string {
 	var name seededName
 	address := uintptr(unsafe.Pointer(&name))
@@ -67,7 +67,7 @@ func seededReachWin32(buffer *[shm.MaxPath]byte, wide uintptr, follows bool) str
 	return path
 }
 
-// seededReach returns the path for an NT object name, which is relative to the handle root unless root is 0.
+// seededReach resolves an NT object name, relative to the handle root unless that is 0. follows: also a final link.
 func seededReach(buffer *[shm.MaxPath]byte, root uintptr, name []uint16, follows bool) string {
 	const invalidName, noName, noPath, badPath = 0xc0000033, 0xc0000034, 0xc000003a, 0xc000003b
 	const deletePending = 0xc0000056
@@ -85,7 +85,7 @@ func seededReach(buffer *[shm.MaxPath]byte, root uintptr, name []uint16, follows
 		}
 	}
 	if path, status := seededOpenedPath(buffer, root, name, seededOpenLink); status == 0 && follows {
-		return seededUnresolved // The link leads to a file that cannot be opened, and the call may create that.
+		return seededUnresolved // The link's target cannot be opened, and the call may create it.
 	} else if status == 0 {
 		return path
 	}
@@ -145,7 +145,7 @@ func seededOpenedPath(buffer *[shm.MaxPath]byte, root uintptr, units []uint16, o
 
 // seededAskPath returns the path of a handle.
 func seededAskPath(buffer *[shm.MaxPath]byte, handle uintptr) string {
-	const long = len(`\\?\`)
+	const long = len(`\\?\`) // the prefix of an extended-length path
 	final := &seededReachState.final
 	n := int(uint32(seededStdcall(seededReachState.finalPath, handle, uintptr(unsafe.Pointer(final)), shm.MaxPath, 0)))
 	if n <= long || n >= len(final) {
@@ -163,7 +163,7 @@ func seededAskPath(buffer *[shm.MaxPath]byte, handle uintptr) string {
 
 // seededAppendUTF8 returns the first n bytes of a buffer, followed by a name with slashes.
 func seededAppendUTF8(buffer *[shm.MaxPath]byte, n int, name []uint16) string {
-	const high, low, beyond, maxRune = 0xd800, 0xdc00, 0x10000, 4
+	const high, low, beyond, maxRune = 0xd800, 0xdc00, 0x10000, 4 // UTF-16 surrogates; the bytes of a rune in UTF-8
 	for i := 0; i < len(name); i++ {
 		r := rune(name[i])
 		if n+maxRune > len(buffer) {

@@ -8,12 +8,12 @@ import (
 	"unsafe"
 )
 
-// The system does not tell whether a thread waits for an event or for a CPU, so a call gets more time than on Linux.
-const seededMaxCall = 2e9
+// seededMaxCall is how long a system call may block before other goroutines may run.
+const seededMaxCall = 2e9 // ns; longer than on Linux, because the thread may only be waiting for a CPU
 
-func seededSleeps(thread uint64) bool { return true }
+func seededSleeps(thread uint64) bool { return true } // Windows cannot tell whether a thread waits for an event
 
-// seededCall has the layout of the argument of asmstdcall, whose type has another name in each release.
+// seededCall has the layout of the argument of asmstdcall, whose type has different names in different Go releases.
 type seededCall struct{ function, n, args, r1, r2, err uintptr }
 
 // seededStdcall calls a function of a DLL. Arguments may point only to variables that do not move.
@@ -50,13 +50,13 @@ func seededKernel32(name string, args ...uintptr) uintptr {
 	return seededStdcall(seededFunction("kernel32.dll", name), args...)
 }
 
-// seededVariable has the name and the value of an environment variable.
+// seededVariable has buffers for the name and the value of an environment variable, in UTF-16.
 var seededVariable struct {
 	name  [64]uint16
 	value [1 << 15]uint16
 }
 
-// seededMapNamedRun maps the file whose path the environment has, or returns nil.
+// seededMapNamedRun maps the file that the variable shm.RunVariable names, or returns nil if that variable is not set.
 func seededMapNamedRun() *shm.Run {
 	const readWrite, shareAll, openExisting, pageReadWrite, mapWrite = 0xc0000000, 7, 3, 4, 2
 	v := &seededVariable
@@ -80,7 +80,7 @@ func seededExportVariable(variable string) {
 	seededKernel32("SetEnvironmentVariableW", seededWide(v.name[:], name), seededWide(v.value[:], value))
 }
 
-// seededCPUTime returns the ns that the process has used.
+// seededCPUTime returns the CPU time that the process has used, in ns.
 func seededCPUTime() (used int64) {
 	const process, unit = ^uintptr(0), 100
 	systemstack(func() {
@@ -92,7 +92,7 @@ func seededCPUTime() (used int64) {
 	return used
 }
 
-// seededQuit ends the process with a dump that begins with the goroutine of a thread, which is preempted for that.
+// seededQuit preempts the goroutine of the thread mp, prints its stack as for SIGQUIT, and ends the process.
 //
 //go:yeswritebarrierrec
 func seededQuit(mp *m) {
@@ -122,7 +122,7 @@ func init() {
 	}
 }
 
-// seededAbortAfter does after some ns what SIGABRT does on other systems.
+// seededAbortAfter waits for the given decimal number of ns, then prints all stacks and exits, as SIGABRT would.
 func seededAbortAfter(digits string) {
 	limit := int64(0)
 	for i := range len(digits) {

@@ -5,4 +5,4 @@ package maphash
 import _ "unsafe"
 
 //go:linkname seededNoteDraw runtime.seededNoteDraw
-func seededNoteDraw()
+func seededNoteDraw() // notes that the program has drawn a random number

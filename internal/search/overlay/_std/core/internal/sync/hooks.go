@@ -11,32 +11,32 @@ import (
 )
 
 //go:linkname seededAddedPoint runtime.seededAddedPoint
-func seededAddedPoint(object uintptr, writes bool)
+func seededAddedPoint(object uintptr, writes bool) // a scheduling point, except in replays from earlier versions
 
-//go:linkname seededFormerPoint runtime.seededFormerPoint
-func seededFormerPoint(object uintptr, writes bool)
+//go:linkname seededRemovedPoint runtime.seededFormerPoint
+func seededRemovedPoint(object uintptr, writes bool) // a scheduling point only in replays from earlier versions
 
 type seededPointer[T any] struct{ v unsafe.Pointer }
 
 func (x *seededPointer[T]) Load() *T {
-	seededFormerPoint(uintptr(unsafe.Pointer(x)), false)
+	seededRemovedPoint(uintptr(unsafe.Pointer(x)), false)
 	return (*T)(atomic.LoadPointer(&x.v))
 }
 
 func (x *seededPointer[T]) Store(value *T) {
-	seededFormerPoint(uintptr(unsafe.Pointer(x)), true)
+	seededRemovedPoint(uintptr(unsafe.Pointer(x)), true)
 	atomic.StorePointer(&x.v, unsafe.Pointer(value))
 }
 
 type seededUint32 struct{ v uint32 }
 
 func (x *seededUint32) Load() uint32 {
-	seededFormerPoint(uintptr(unsafe.Pointer(x)), false)
+	seededRemovedPoint(uintptr(unsafe.Pointer(x)), false)
 	return atomic.LoadUint32(&x.v)
 }
 
 func (x *seededUint32) Store(value uint32) {
-	seededFormerPoint(uintptr(unsafe.Pointer(x)), true)
+	seededRemovedPoint(uintptr(unsafe.Pointer(x)), true)
 	atomic.StoreUint32(&x.v, value)
 }
 

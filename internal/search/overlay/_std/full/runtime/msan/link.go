@@ -1,4 +1,4 @@
-// Added to package msan by windtunnel: the runtime finds what it shares with time.c, before any init function.
+// Added to package msan by windtunnel: links time.c's clock state to the runtime, before any init function runs.
 
 //go:build cgo && !msan
 

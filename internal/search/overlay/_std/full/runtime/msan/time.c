@@ -2,8 +2,8 @@
 //
 // C code has one clock. A goroutine that sleeps in C lets the others run, as in time.Sleep, and reads their clock. A
 // wait for a descriptor, a condition or a semaphore is real; if it expires, the clock advances to its deadline, and the
-// run notes that. The scheduler knows neither the threads that C code starts nor the timers of the kernel. From the
-// first of these on, the clock of C continues at the real rate.
+// run notes that. The scheduler knows neither the threads that C code starts nor the timers of the kernel. Once C code
+// starts such a thread or timer, the clock of C continues at the real rate.
 
 //go:build !msan
 
@@ -34,7 +34,7 @@
 #define MILLISECOND 1000000LL
 #define WEAK __attribute__((weak)) // Portable libraries may define the function themselves.
 
-struct shared_time { // see seededTimeOfC
+struct shared_time { // shared with the Go runtime; seededTimeOfC in ../clock_c.go describes the fields
 	uint64_t thread;
 	int64_t wall, mono;
 	uint64_t reads_clock, reads_real_clock, waits_real_time;
@@ -66,12 +66,12 @@ __attribute__((constructor)) static void begin(void) {
 	pthread_atfork(NULL, NULL, use_real_time);
 }
 
-static bool is_goroutine(void) {
+static bool is_goroutine(void) { // whether this thread runs C code for a goroutine of the simulation
 	static __thread uint64_t thread;
 	return windtunnel_time.thread && windtunnel_time.thread == (thread ?: (thread = REAL(syscall)(SYS_gettid)));
 }
 
-static void note(uint64_t *flag) {
+static void note(uint64_t *flag) { // sets a flag of windtunnel_time, if the caller is such a goroutine
 	if (is_goroutine() && !*flag) *flag = 1;
 }
 
@@ -83,7 +83,7 @@ static struct timespec timespec_of(int64_t t) { return (struct timespec){t / SEC
 
 // ---- Sleeping
 
-// sleeps_in_go reports whether it has slept. Otherwise the caller sleeps in real time.
+// sleeps_in_go sleeps in virtual time if it can, and reports whether it has. Otherwise the caller sleeps in real time.
 static bool sleeps_in_go(int64_t nanoseconds) {
 	if (is_real || !is_goroutine()) {
 		if (nanoseconds > 0) note(&windtunnel_time.waits_real_time);
@@ -91,7 +91,7 @@ static bool sleeps_in_go(int64_t nanoseconds) {
 	}
 	int error = errno;
 	int64_t seen = latest;
-	bool leads = seen > windtunnel_time.mono && seen <= windtunnel_time.mono + 2 * MILLISECOND;
+	bool leads = seen > windtunnel_time.mono && seen <= windtunnel_time.mono + 2 * MILLISECOND; // C is ahead of Go
 	sleepers++;
 	windtunnelSleep(nanoseconds > 0 ? nanoseconds : 1); // A loop around a sleep of no time lets others run, too.
 	sleepers--;
@@ -152,7 +152,7 @@ int clock_nanosleep(clockid_t clock, int flags, const struct timespec *t, struct
 	return REAL(clock_nanosleep)(clock, flags, flags & TIMER_ABSTIME && is_simulated(clock) ? REAL_DEADLINE(t) : t, left);
 }
 
-// A goroutine may sleep with a mutex, as in the busy handler of SQLite. To block on that would stop virtual time.
+// A goroutine may sleep while it holds a mutex, as in SQLite's busy handler. Blocking on it would stop virtual time.
 int pthread_mutex_lock(pthread_mutex_t *mutex) {
 	while (sleepers > 0 && is_goroutine()) {
 		int result = pthread_mutex_trylock(mutex);
@@ -217,7 +217,7 @@ static void use_real_time(void) {
 	is_real = true;
 }
 
-// The runtime starts its own threads outside of a call of C.
+// IN_REAL_TIME switches to real time and calls libc. The threads that Go's runtime starts do not cause the switch.
 #define IN_REAL_TIME(name, ...) \
 	if (!has_begun || is_goroutine()) use_real_time(); \
 	return REAL(name)(__VA_ARGS__)
@@ -303,7 +303,7 @@ WEAK int sigtimedwait(const sigset_t *signals, siginfo_t *info, const struct tim
 	return after_wait(result, result < 0 && errno == EAGAIN, length_of(timeout));
 }
 
-// reach is after_wait for a deadline.
+// reach is like after_wait for a wait with an absolute deadline: if it has expired, the clock advances to the deadline.
 static long reach(const struct timespec *deadline, long result, bool has_expired) {
 	if (!has_expired || !is_valid(deadline)) return result;
 	int64_t left = nanoseconds_of(deadline) - time_in_go(clock_of(deadline));

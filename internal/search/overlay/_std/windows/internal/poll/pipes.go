@@ -1,5 +1,5 @@
 // Added to package poll by windtunnel: reads of pipes. The poller does not handle pipes, so a read would stop all
-// goroutines. A seeded test has no children, so only its own writes can end the wait.
+// goroutines. A simulated test has no child processes, so only its own writes can end the wait.
 
 package poll
 

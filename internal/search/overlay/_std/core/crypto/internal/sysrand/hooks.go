@@ -1,4 +1,4 @@
-// Added to package sysrand by windtunnel: what it needs of the seeded scheduler in package runtime.
+// Added to package sysrand by windtunnel: the hook that fills p with seeded random bytes, or returns false.
 
 package sysrand
 
