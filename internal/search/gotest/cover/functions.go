@@ -15,7 +15,7 @@ func (p position) compare(q position) int {
 	return cmp.Or(cmp.Compare(p.line, q.line), cmp.Compare(p.column, q.column))
 }
 
-// A block is a sequence of statements that has one counter.
+// A block is a sequence of statements that has one coverage counter.
 type block struct {
 	from, to   position
 	statements int
@@ -23,7 +23,7 @@ type block struct {
 
 // A branch is the first block of a function, or the first block of code that handles an error.
 type branch struct {
-	block int // its index in the file
+	block int // the index of the block among the blocks of its file
 	line  int
 }
 
@@ -40,15 +40,19 @@ func functionsOf(positions *token.FileSet, syntax *ast.File, blocks []block) []f
 		p := positions.Position(pos)
 		return position{p.Line, p.Column}
 	}
+	byStart := make([]int, len(blocks)) // indexes of blocks
+	for i := range byStart {
+		byStart[i] = i
+	}
+	compare := func(i int, p position) int { return blocks[i].from.compare(p) }
+	slices.SortStableFunc(byStart, func(a, b int) int { return compare(a, blocks[b].from) })
 	// branchOf returns the earliest block that begins in a body.
-	branchOf := func(keyword token.Pos, body *ast.BlockStmt) (b branch, ok bool) {
-		from, to := at(body.Lbrace), at(body.Rbrace)
-		for i, candidate := range blocks {
-			if candidate.from.compare(from) >= 0 && candidate.from.compare(to) < 0 {
-				b, ok, to = branch{i, at(keyword).line}, true, candidate.from
-			}
+	branchOf := func(keyword token.Pos, body *ast.BlockStmt) (_ branch, ok bool) {
+		first, _ := slices.BinarySearchFunc(byStart, at(body.Lbrace), compare)
+		if len(body.List) == 0 || first == len(byStart) || compare(byStart[first], at(body.Rbrace)) >= 0 {
+			return branch{}, false
 		}
-		return b, ok && len(body.List) > 0
+		return branch{byStart[first], at(keyword).line}, true
 	}
 	var all []function
 	for _, declared := range syntax.Decls {
