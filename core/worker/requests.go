@@ -72,7 +72,7 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 }
 
 // leaseFor grants the lease of an attempt, unless the manager may have declared this worker dead since it sent the run
-// request. That is possible if no manager has responded for run.Silence, or if the request was sent over run.Silence ago.
+// request. That is possible if no manager has responded for run.Silence, or if the request's age exceeds that time.
 // Its age counts from the newest heartbeat that the manager had received when it sent the request.
 func (w *Worker) leaseFor(run *protocol.Run) (*lease, error) {
 	now, silence := w.env.Now(), run.Silence

@@ -60,7 +60,7 @@ func GateFailure(gate core.Address, err error) error {
 	case errors.As(err, &unreachable):
 		text = withoutLeader(gate, err, "no gate at %s: %s", unreachable.Reason)
 		if errors.Is(unreachable, transport.ErrNeedsCertificate) {
-			text = fmt.Sprintf("the gate at %s accepts only clients with a certificate: get one with --join TOKEN "+
+			text = fmt.Sprintf("the gate at %s accepts only clients with a certificate: get one with --join @FILE "+
 				"(docs/operating/security.md)", gate)
 		}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, core.ErrElapsed), errors.Is(err, context.Canceled):
