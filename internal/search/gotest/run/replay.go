@@ -100,9 +100,9 @@ func StoredIn(p gotest.Package, file explore.File) verdict.Stored {
 	return verdict.StoredIn(p, file, HasGuessedKey(file))
 }
 
-// PreviousKeys runs the test with the given choices. It returns the failure, and the keys that this failure may have had
-// in the version of windtunnel that wrote the stored failure. It returns nothing, and makes no run, if no version has
-// given that kind of failure another key.
+// PreviousKeys runs the test with the given choices. It returns the failure, and the keys that this failure may have
+// had in the version of windtunnel that wrote the stored failure. It returns nothing, and makes no run, if no version
+// has given that kind of failure another key.
 func (t Test) PreviousKeys(
 	ctx context.Context, stored verdict.Stored, choices explore.Choices,
 ) (*explore.Failure, []string) {

@@ -49,8 +49,8 @@ func (j judge) failedCheck() (_ records.Entry, ok bool) {
 // logged matches a message as package testing keeps it: after the name of a file, without its folder, and a line.
 var logged = regexp.MustCompile(`(?s)^([^\n]+?\.go):(\d+): ?(.*)$`)
 
-// checkFailure describes a failed check: a call of t.Error, t.Fatal or the like. previousKeys are the keys that the same
-// failure may have in the failure files of earlier releases.
+// checkFailure describes a failed check: a call of t.Error, t.Fatal or the like. previousKeys are the keys that the
+// same failure may have in the failure files of earlier releases.
 func (j judge) checkFailure(check records.Entry) (f *explore.Failure, previousKeys []string) {
 	if f, ok := j.ginkgoFailure(check); ok {
 		return f, []string{unknownKey}
