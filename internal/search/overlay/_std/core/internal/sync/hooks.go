@@ -13,7 +13,7 @@ import (
 //go:linkname seededAddedPoint runtime.seededAddedPoint
 func seededAddedPoint(object uintptr, writes bool) // a scheduling point, except in replays from earlier versions
 
-//go:linkname seededRemovedPoint runtime.seededFormerPoint
+//go:linkname seededRemovedPoint runtime.seededRemovedPoint
 func seededRemovedPoint(object uintptr, writes bool) // a scheduling point only in replays from earlier versions
 
 type seededPointer[T any] struct{ v unsafe.Pointer }
