@@ -131,10 +131,18 @@ type valueContext interface{ EndsWith() context.Context }
 
 // asSimContext returns the simContext that ctx is or is a valueContext of, or nil.
 func asSimContext(ctx context.Context) *simContext {
-	if v, ok := ctx.(valueContext); ok {
-		ctx = v.EndsWith()
+	c, ok := ctx.(*simContext)
+	if !ok {
+		c = behindValues(ctx)
 	}
-	c, _ := ctx.(*simContext)
+	return c
+}
+
+// behindValues is the rare case of asSimContext, which can so be inlined.
+func behindValues(ctx context.Context) (c *simContext) {
+	if v, ok := ctx.(valueContext); ok {
+		c, _ = v.EndsWith().(*simContext)
+	}
 	return c
 }
 

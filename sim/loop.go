@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
@@ -232,18 +233,20 @@ func (w *World) betweenSteps() bool {
 	return w.failure != nil
 }
 
-// workloadRemains removes the workload tasks that have ended, and reports whether any remain.
+// workloadRemains reports whether a workload task has not ended. It is called whenever one ends, so with many of them,
+// only some calls go through them all.
 func (w *World) workloadRemains() bool {
-	left := w.workloads[:0]
-	for _, t := range w.workloads {
-		if !t.hasEnded() {
-			left = append(left, t)
-		}
+	const tasksPerCall = 64
+	for len(w.workloads) > 0 && w.workloads[0].hasEnded() {
+		w.workloads = w.workloads[1:]
 	}
-	clear(w.workloads[len(left):])
-	w.workloads = left
+	w.quickCalls++
+	if w.quickCalls <= len(w.workloads)/tasksPerCall {
+		return true
+	}
+	w.workloads, w.quickCalls = slices.DeleteFunc(w.workloads, (*task).hasEnded), 0
 	w.checkBounds()
-	return len(left) > 0
+	return len(w.workloads) > 0
 }
 
 // advance moves the virtual time forward, unless the run must end first.

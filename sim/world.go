@@ -37,6 +37,7 @@ type World struct {
 	urgent     bool // something must be done before the next step
 	failure    *Failure
 	instantEnd uint64        // virtual time must have advanced before this step
+	quickCalls int           // the calls of workloadRemains since it last went through all workloads
 	boundAt    time.Duration // no workload task can exceed its bound before this time
 	progress   progress      // when a workload task last made progress
 	patience   patience      // how long a workload may make no progress
