@@ -21,6 +21,7 @@ import (
 type Recipe struct {
 	Overlay overlay.Overlay
 	Flags   []string // flags of go build, without -overlay
+	Env     []string // further variables of the go command
 	Tests   bool     // the binaries are test binaries, built by go test -c
 	Vetted  bool     // a build also runs go vet, which a kept binary must have passed
 }

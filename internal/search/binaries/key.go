@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -64,7 +65,7 @@ func (r Recipe) keys(ctx context.Context, targets []Target) []string {
 // linker returns a hash of the linker, and of the linker settings that no build ID covers. ok is false if no binary can
 // be cached with these settings.
 func (r Recipe) linker(ctx context.Context, folder string) (hash string, ok bool) {
-	text, err := gotool.Output(r.Overlay.Command(ctx, folder,
+	text, err := gotool.Output(r.command(ctx, folder,
 		"env", "-json", "GOROOT", "GOTOOLDIR", "GO_EXTLINK_ENABLED", "CC", "CXX", "CGO_LDFLAGS"))
 	var env map[string]string
 	if err != nil || json.Unmarshal(text, &env) != nil {
@@ -99,7 +100,7 @@ type graph struct {
 func (r Recipe) list(ctx context.Context, folder string, patterns []string) graph {
 	args := []string{"list", "-e", "-export", "-deps", fmt.Sprint("-test=", r.Tests), "-json=" + listedFields}
 	args = slices.Concat(args, gotool.Build{Overlay: r.Overlay.File}.Flags(), r.Flags, []string{"--"}, patterns)
-	all, _ := gotool.List[listed](r.Overlay.Command(ctx, folder, args...)) // The build reports the error.
+	all, _ := gotool.List[listed](r.command(ctx, folder, args...)) // The build reports the error.
 	g := graph{map[string][]string{}, map[string][]listed{}}
 	for _, p := range all {
 		g.packages[p.ImportPath] = append(g.packages[p.ImportPath], p)
@@ -137,4 +138,10 @@ func (g graph) buildIDs(pattern string, tests bool) (ids []string, ok bool) {
 		}
 	}
 	return ids, true
+}
+
+func (r Recipe) command(ctx context.Context, folder string, args ...string) *exec.Cmd {
+	command := r.Overlay.Command(ctx, folder, args...)
+	command.Env = append(command.Env, r.Env...)
+	return command
 }

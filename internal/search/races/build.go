@@ -214,7 +214,7 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 	}
 	stop := b.SayBuilding()
 	defer stop()
-	return workspace.BuildDriver(ctx, library, b.Packages[0].Binary)
+	return workspace.BuildDriver(ctx, library, b.Programs.Cache, b.Packages[0].Binary)
 }
 
 // writeSpecs writes the driver's input, the spec, in two variants: with and without TLS on the fake mail servers. A

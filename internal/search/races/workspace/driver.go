@@ -14,17 +14,19 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/search/binaries"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
 const (
 	module       = "github.com/windtunnel/windtunnel"
 	driverFolder = "internal/search/races/driver"
+	noWorkspace  = "GOWORK=off"
 )
 
 // BuildDriver compiles the driver, the program that sends the requests of windtunnel races. It does so within
-// windtunnel's own module, which has all that the driver requires.
-func BuildDriver(ctx context.Context, o overlay.Overlay, binary string) error {
+// windtunnel's own module, which has all that the driver requires. cache is the usercache.Folder.
+func BuildDriver(ctx context.Context, o overlay.Overlay, cache, binary string) error {
 	source, err := findSource(ctx, o)
 	if err == nil {
 		err = checkSource(source)
@@ -32,18 +34,24 @@ func BuildDriver(ctx context.Context, o overlay.Overlay, binary string) error {
 	if err != nil {
 		return fmt.Errorf("windtunnel races needs its own source: %w", err)
 	}
-	args := slices.Concat([]string{"build", "-buildvcs=false", "-mod=readonly"},
-		gotool.Build{Overlay: o.File}.Flags(), []string{"-o", binary, "./" + driverFolder})
-	build := withoutWorkspace(o.Command(ctx, source, args...))
-	if messages, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("build %s in %s: %w\n%s", driverFolder, source, err, strings.TrimSpace(string(messages)))
-	}
-	return nil
+	flags := []string{"-buildvcs=false", "-mod=readonly"}
+	recipe := binaries.Recipe{Overlay: o, Flags: flags, Env: []string{noWorkspace}}
+	target := binaries.Target{Folder: source, Package: "./" + driverFolder, Binary: binary}
+	batch := binaries.Restore(ctx, cache, recipe, target)
+	defer batch.Keep(ctx)
+	return batch.Build(binary, func() error {
+		args := slices.Concat([]string{"build", "-o", binary}, flags, gotool.Build{Overlay: o.File}.Flags())
+		build := withoutWorkspace(o.Command(ctx, source, append(args, target.Package)...))
+		if messages, err := build.CombinedOutput(); err != nil {
+			return fmt.Errorf("build %s in %s: %w\n%s", driverFolder, source, err, strings.TrimSpace(string(messages)))
+		}
+		return nil
+	})
 }
 
 // withoutWorkspace keeps the user's go.work from applying to a command.
 func withoutWorkspace(command *exec.Cmd) *exec.Cmd {
-	command.Env = append(command.Env, "GOWORK=off")
+	command.Env = append(command.Env, noWorkspace)
 	return command
 }
 
