@@ -17,7 +17,7 @@ func failureRows() []row {
 		{"replay/operations", 200, func(s *sample) {
 			s.windtunnel("replay", s.findFailure(s.n), "--trace=trace.html").measure(1)
 		}},
-		{"merge/findings", 8, afterFindings(func(s *sample) {
+		{"merge/findings", 20, afterFindings(func(s *sample) {
 			s.windtunnel("merge", "out", "--out=merged", "--junit=merged.xml", "--summary=merged.md").measure(1)
 		})},
 		{"accept/findings", 15, afterFindings(func(s *sample) {
@@ -41,7 +41,7 @@ func failureRows() []row {
 			s.windtunnel(args...).measure(0)
 		}},
 		{"verify/operations", 100, func(s *sample) { s.verify(s.n, 1) }},
-		{"verify/runs", 20, func(s *sample) { s.verify(1, s.n) }},
+		{"verify/runs", 30, func(s *sample) { s.verify(1, s.n) }},
 		{"bisect/commits", 10, bisect},
 	}
 }

@@ -8,7 +8,8 @@ import (
 
 func libraryRows() []row {
 	return []row{
-		{"sim/tasks", 2000, library("Tasks")},
+		{"sim/tasks", 5000, library("Tasks")},
+		{"sim/workloads", 5000, library("Workloads")},
 		{"sim/steps", 50_000, library("Steps")},
 		{"sim/events", 20_000, library("KeptEvents")},
 		{"sim/timeouts", 10_000, library("Timeouts")},
@@ -24,9 +25,9 @@ func libraryRows() []row {
 		{"sim/unsynced-writes", 2000, library("UnsyncedWrites")},
 		{"simtest/runs", 500, library("Runs")},
 		{"simtest/failing-steps", 1000, failingLibrary("Failure")},
-		{"core/tasks", 2000, library("Group")},
+		{"core/tasks", 5000, library("Group")},
 		{"blocking/queue-waiters", 500, library("QueueWaiters")},
-		{"blocking/lock-waiters", 1000, library("RWLockWaiters")},
+		{"blocking/lock-waiters", 3000, library("RWLockWaiters")},
 		{"blocking/cond-waiters", 200, library("CondWaiters")},
 		{"blocking/cases", 1000, library("SelectCases")},
 		{"wire/elements", 5000, library("Elements")},

@@ -15,8 +15,8 @@ func racesRows() []row {
 		{"races/steps", 20, func(s *sample) { s.races(s.n, 1, s.n, oneGroup) }},
 		{"races/pairs", 2, func(s *sample) { s.races(s.n, 1, s.n) }},
 		{"races/statements", 200, func(s *sample) { s.races(1, s.n, 1) }},
-		{"races/rows", 20_000, func(s *sample) { s.races(1, 1, s.n) }},
-		{"races/sqlite-rows", 10_000, racesOnSQLite},
+		{"races/rows", 10_000, func(s *sample) { s.races(1, 1, s.n) }},
+		{"races/sqlite-rows", 25_000, racesOnSQLite},
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 
 func searchRows() []row {
 	return []row{
-		{"test/packages", 2, func(s *sample) {
+		{"test/packages", 4, func(s *sample) {
 			for i := range s.n {
 				s.writeTests(fmt.Sprint("p", i), 1, passingTest)
 			}

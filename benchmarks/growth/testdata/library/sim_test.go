@@ -55,6 +55,15 @@ func must[T any](value T, err error) T {
 	return value
 }
 
+func TestWorkloads(t *testing.T) {
+	simulate(t, func(_ *check.Run, w *sim.World) {
+		node := w.AddNode("a", nil)
+		for range *size {
+			w.Workload(node, "user", func(env core.Env) { sleep(env, time.Second) })
+		}
+	})
+}
+
 func TestTasks(t *testing.T) {
 	onOneNode(t, func(_ *check.Run, env core.Env) { inTasks(env, func() { sleep(env, time.Second) }) })
 }
